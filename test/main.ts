@@ -49,6 +49,7 @@ await runProgram(async ({ signal }) => {
   if (isChosen('browser')) await ensureChromium();
   if (isChosen('programs')) {
     await ensureProgram('shellcheck');
+    await ensureProgram('docker-registry');
     await ensurePackages(['tinyproxy-bin']);
   }
   // The other parts also run on a machine without Docker.

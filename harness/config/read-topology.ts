@@ -117,8 +117,9 @@ export function parseTopology(
     : file.parse(topologySchema, deepMerge(defaults, design));
   const folder = dirname(resolve(fileName));
   const planned = withDerivedDefaults(applyHostDefaults(data, folder), design, purpose);
-  if (purpose === 'lab' && valueAtPath(design, ['network']) === undefined) requireOneSubnet(planned, file);
   const { provision, image, endpoint, distribution } = data;
+  if (purpose === 'lab' && provision && valueAtPath(design, ['network']) === undefined)
+    requireOneSubnet(planned, file);
   const keys = {
     ...resolveUserFileKeys(data, folder),
     provision,

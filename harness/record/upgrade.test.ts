@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { FaultPrepared, ProbeDefinition } from './events.ts';
-import { upgradeStoredEvent } from './upgrade.ts';
+import { loadTopology } from '../config/read-topology.ts';
+import { describeUntested } from '../domain/topology/owners.ts';
+import { upgradeStoredEvent, upgradeStoredTestbed } from './upgrade.ts';
 
 const api: ProbeDefinition = {
   name: 'api-read-quorum',
@@ -79,4 +81,12 @@ test('collected logs get the host and name of each incomplete log', () => {
   const missing = ['cp-a, kube-vip: it logged more than 1 MiB', 'cp-b: exit code 1, sh: failed'];
   const event = upgradeStoredEvent({ type: 'logs.collected', atMs: 1, lines: [], missing });
   expect(event).toMatchObject({ incomplete: [{ host: 'cp-a', log: 'kube-vip' }] });
+});
+
+test("a stored lab whose DNS and pod network were replaced is not taken for the user's own", () => {
+  const outcome = { hasLeftCluster: true, standIns: ['an empty manifest'] };
+  const topology = { ...loadTopology('stacked').topology, userFiles: { hosts: {} }, provision: { outcome } };
+  expect(describeUntested(upgradeStoredTestbed({ topology } as never).topology as never)).toBe(
+    'Not tested: your pod network and DNS (holdfast supplied its own); what the lab replaced, which had an empty manifest.',
+  );
 });

@@ -108,8 +108,10 @@ test('a merged run has the design and the plan that its shards found after the c
   writeFileSync(journal, events.map((event) => `${JSON.stringify(event)}\n`).join(''));
   const report = buildReportFromJournal(journal);
   expect(report.plan).toEqual(wholePlan);
-  expect(renderTerminal(report, { isBrief: true })).toContain('do not configure keepalived, so holdfast did');
-  expect(renderTerminal(report)).toContain('kubeadm: your commands');
+  expect(renderTerminal(report, { isBrief: true })).toContain(
+    'Not tested: your pod network and DNS (holdfast supplied its own)',
+  );
+  expect(renderTerminal(report)).toContain('cluster: your commands');
 });
 
 test.each([

@@ -112,6 +112,7 @@ export interface ScenarioPreview {
   readonly unavailable?: string;
 }
 
+const UNKNOWN_LAYOUT_NOTE = 'its targets depend on what your commands build';
 /** The explanation that the preview gives for a scenario in the format of holdfast 0.1. */
 const UNDECLARED_FAULTS_NOTE =
   'the scenario names its faults only when it injects them; each is checked before it is injected';
@@ -151,8 +152,7 @@ export async function previewScenarioDefinition(
     ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
   };
-  if (awaitsLayout(topology))
-    return { ...preview, faults: [], undecided: 'its targets depend on what your commands build' };
+  if (awaitsLayout(topology)) return { ...preview, faults: [], undecided: UNKNOWN_LAYOUT_NOTE };
   const { needs = [] } = definition;
   const open = awaitsProvision(topology) ? needs.filter((need) => INSTALLED_PROGRAMS.includes(need)) : [];
   const unavailable = missingRequirement(

@@ -79,9 +79,10 @@ export function selectHosts({ hosts }: Pick<Topology, 'hosts'>, name: string): H
   const roles = [...groups].flatMap(([group, found]) => (found.length > 0 ? group : []));
   const known = ['all', ...roles, ...hosts.map((host) => host.name)];
   const meant = nearestName(name, known);
-  throw new UsageError(
-    `found ${name}, expected one of ${known.join(', ')}${meant === undefined ? '' : `; did you mean ${meant}?`}`,
-  );
+  const lacksRoles = groups.has(name) && hosts.some((host) => host.roles.length === 0);
+  const guess = meant === undefined ? '' : `; did you mean ${meant}?`;
+  const advice = lacksRoles ? '; to select hosts by role, give them the key roles' : guess;
+  throw new UsageError(`found ${name}, expected one of ${known.join(', ')}${advice}`);
 }
 
 /**

@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { describeOwners } from '../../domain/topology/owners.ts';
+import { describeOwners, describeUntested } from '../../domain/topology/owners.ts';
 import { loadTopology } from '../read-topology.ts';
+import { describeIgnoredPaths } from './commands.ts';
 import { filesOfProvision } from './repository.ts';
 
 const HOSTS = `vip: 10.10.50.10
@@ -12,6 +13,8 @@ hosts:
   - { name: CP-1, address: 10.10.50.11, roles: [master, etcd] }
   - { name: cp-2, address: 10.10.50.12, roles: [master, etcd] }
 `;
+
+const BLANK = 'os: debian:12\nhosts: [{ name: a, address: 10.1.0.11 }, { name: b, address: 10.1.0.12 }]\n';
 
 function repository(files: Readonly<Record<string, string>>) {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-repository-'));
@@ -58,6 +61,41 @@ test('the copy has no file that Git ignores, unless a command names it', () => {
   ]);
 });
 
+test('a file that .gitignore lists stays out without a repository too, and a command that names it gets a warning', () => {
+  const { provision } = repository({
+    'lab.yaml': `${HOSTS}provision: [ansible-playbook -i inventory/prod/hosts.ini site.yml]`,
+    '.gitignore': 'inventory/*\n',
+    'inventory/prod/hosts.ini': '',
+  }).load();
+  expect(provision && filesOfProvision(provision).map(({ name }) => name)).toEqual([
+    '.gitignore',
+    'lab.yaml',
+  ]);
+  expect(provision && describeIgnoredPaths(provision)).toEqual([
+    expect.stringContaining('add with: [inventory/prod]'),
+  ]);
+});
+
+test('a link out of the folder brings what Git keeps there, and is refused if it leaves the repository', () => {
+  const { folder } = repository({
+    'infra/site.yml': '',
+    'shared/all.yml': '',
+    'shared/a.key': '',
+    '.gitignore': '*.key',
+  });
+  symlinkSync('../shared', join(folder, 'infra/group_vars'));
+  const names = () =>
+    filesOfProvision({ folder: join(folder, 'infra'), commands: [] }).map(({ name }) => name);
+  expect(names).toThrow('found the link group_vars to ../shared, which is outside the repository');
+  execFileSync('git', ['init', '--quiet', folder]);
+  expect(names()).toEqual(['group_vars/all.yml', 'site.yml']);
+});
+
+test('with commands, the roles and the VIP may be left open', () => {
+  const { load } = repository({ 'lab.yaml': `${BLANK}provision: [a.sh]` });
+  expect(load().provision?.open).toEqual({ vip: true, rolesOf: ['a', 'b'] });
+});
+
 test('any edit but a new report or an accepted finding makes another lab', () => {
   const { write, load } = repository({ 'lab.yaml': `${HOSTS}provision: [a.sh]`, 'roles/a.j2': 'one' });
   const before = load().provision?.digest;
@@ -76,6 +114,14 @@ test.each([
     `${HOSTS}provision: [{ run: a, with: [missing.key] }]`,
     /provision\[0\]\.with.*found no file missing\.key/,
   ],
+  [BLANK, /os.*provision/],
+  [`${BLANK}provision: [a]\nsupply: [cluster]`, /supply.*cluster/],
+  [`${BLANK}provision: [{ hosts: masters, run: a }]`, /provision\[0\]\.hosts.*roles/],
+  [`${BLANK}provision: [a]\ndownloads: ['https://a.test/']`, /downloads\[0\].*without scheme/],
+  [
+    `${BLANK.replace('10.1.0.12', '192.168.0.12')}provision: [a]`,
+    /another subnet.*give its hosts addresses of one/,
+  ],
   [`${HOSTS}provision: [a]\nimage: Missing.Dockerfile`, /image.*does not exist/],
   [`${HOSTS}provision: [a]\nfiles: { all: root }`, /found files beside provision/],
   [
@@ -92,4 +138,11 @@ test.each([
 test("with files, holdfast's defaults stay, and are named", () => {
   const { load } = repository({ 'lab.yaml': `${HOSTS}files: { all: root }`, 'root/etc/motd': '' });
   expect(describeOwners(load())).toBe("keepalived: holdfast's; kubeadm: holdfast's; pod network: holdfast's");
+});
+
+test('one line names all that holdfast supplies', () => {
+  const { load } = repository({ 'lab.yaml': `${HOSTS}files: { all: root }`, 'root/etc/motd': '' });
+  expect(describeUntested(load())).toBe(
+    'Not tested: your installation of Kubernetes, keepalived and pod network (holdfast supplied its own).',
+  );
 });

@@ -162,7 +162,9 @@ export function ignoredPathsIn(
   const words = rest.split(/[\s=@'",;]+/).filter((word) => /^[\w.][\w./-]*$/.test(word));
   // An inventory needs the variables beside it, so the whole folder counts if the lab gets nothing of it.
   const widen = (name: string): string =>
-    dirname(name) === '.' || covers(copied, dirname(name)) || dirname(dirname(name)) === '.' ? name : dirname(name);
+    dirname(name) === '.' || covers(copied, dirname(name)) || dirname(dirname(name)) === '.'
+      ? name
+      : dirname(name);
   const names = words
     .map((word) => relative(folder, resolve(folder, start, word)))
     .filter((name) => existsSync(join(folder, name)))

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { createReadStream, existsSync, openSync, renameSync } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { z } from 'zod';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -38,7 +38,7 @@ export function cacheSettings(env: NodeJS.ProcessEnv = process.env): CacheSettin
       `HOLDFAST_DOWNLOAD_CACHE_GIB: found ${written}, expected a number above 0, such as 10`,
     );
   return {
-    folder: env.HOLDFAST_DOWNLOAD_CACHE || join(stateDirectory(env), 'downloads'),
+    folder: resolve(env.HOLDFAST_DOWNLOAD_CACHE || join(stateDirectory(env), 'downloads')),
     maxBytes: Number(written) * 2 ** 30,
   };
 }

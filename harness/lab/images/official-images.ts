@@ -24,7 +24,11 @@ export async function obtainOfficialImages(
   if (source.kind !== 'release') return undefined;
   const pull = async (image: string): Promise<boolean> =>
     // A single failed request must not give a lab another DNS.
-    pRetry(() => pullImage(docker, image, { timeoutMs: PULL_TIMEOUT_MS, signal }), { retries: 1, minTimeout: 200, signal }).then(
+    pRetry(() => pullImage(docker, image, { timeoutMs: PULL_TIMEOUT_MS, signal }), {
+      retries: 1,
+      minTimeout: 200,
+      signal,
+    }).then(
       () => true,
       () => false,
     );

@@ -3,7 +3,7 @@ import type { V1Pod } from '@kubernetes/client-node';
 import { hasProbePod, readProbePodResolver } from '../../cluster/probe-pods.ts';
 import { surveyHost } from '../../cluster/survey/host-survey.ts';
 import { connectToApiserver } from '../../cluster/survey/survey.ts';
-import { hostsWithRole } from '../../domain/description.ts';
+import { hostsWithRole, kubernetesNodeHosts } from '../../domain/description.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { listNodes, listObjectsAtPath } from '../../kube/calls.ts';
 import type { KubeClient } from '../../kube/client.ts';
@@ -25,8 +25,8 @@ import {
   unreadyPods,
 } from './readiness.ts';
 
-/** The pods that no measurement needs get less time. */
-const OTHER_PODS_PATIENCE_MS = 30_000;
+/** The pods that no measurement needs get less time, but more than the 30 s after which many readiness probes begin. */
+const OTHER_PODS_PATIENCE_MS = 45_000;
 const DNS_HINT =
   "let your commands install a DNS at that address, ask for holdfast's with supply: [dns], or set dns: none";
 
@@ -34,6 +34,8 @@ const isDns = ({ metadata }: V1Pod): boolean =>
   ['kube-dns', 'coredns'].includes(metadata?.labels?.['k8s-app'] ?? '');
 const isOurs = ({ metadata }: V1Pod): boolean =>
   ['logapi', 'holdfast-client'].includes(metadata?.labels?.['app'] ?? '');
+
+const isReady = (pod: V1Pod): boolean => unreadyPods([pod]).length === 0;
 
 export interface Adopted extends Pick<DescribedTopology, 'dnsAddress' | 'dnsDomain'> {
   readonly hasAddedDns: boolean;
@@ -51,13 +53,13 @@ class Adoption {
     this.#client = client;
   }
 
-  /** Waits for the nodes and these pods. The message also names the other pods that are not ready, because one of them is often the cause. */
-  awaitReady(isNeeded: (pod: V1Pod) => boolean): Promise<readonly V1Pod[]> {
+  /** Waits for the nodes, and until the pods are good enough. The message also names the other pods that are not ready, because one of them is often the cause. */
+  awaitReady(isEnough: (pods: readonly V1Pod[]) => boolean): Promise<readonly V1Pod[]> {
     return awaitOrExplain(this.#context, async () => {
       try {
         const [nodes, pods] = await Promise.all([listNodes(this.#client), this.#listPods()]);
         const ofNodes = unreadyNodes(nodes);
-        if (ofNodes.length + unreadyPods(pods.filter(isNeeded)).length === 0) return { done: pods };
+        if (ofNodes.length === 0 && isEnough(pods)) return { done: pods };
         const ofPods = unreadyPods(pods.filter(({ spec }) => ofNodes.length === 0 || spec?.nodeName));
         return { unready: [...ofPods.slice(0, 2), ...ofNodes, ...ofPods.slice(2)] };
       } catch (thrown) {
@@ -77,7 +79,7 @@ class Adoption {
 
   async startWorkload(): Promise<void> {
     await deployWorkload(this.#context);
-    await this.awaitReady(isOurs);
+    await this.awaitReady((pods) => pods.filter(isOurs).every(isReady));
     await verifyWorkload(this.#context).catch(async (thrown: unknown) => {
       this.#context.signal.throwIfAborted();
       const [worker] = hostsWithRole(this.#context.topology, 'node');
@@ -102,11 +104,12 @@ class Adoption {
     const hasOwn = (await this.#listPods()).some(isDns);
     const hasAddedDns = !hasOwn && topology.supply?.includes('dns') === true;
     if (hasAddedDns) {
-      await loadImages(this.#context, [KUBE_DNS_IMAGE], archives);
+      await loadImages(this.#context, kubernetesNodeHosts(topology), [KUBE_DNS_IMAGE], archives);
       await deployDns({ ...this.#context, topology: { ...topology, ...found } });
     } else if (!hasOwn && !resolver)
       throw await unreadyError(this.#context, [{ what: 'it has no pod of DNS', hint: DNS_HINT }]);
-    await this.awaitReady(isDns);
+    // A further pod of DNS may never find a node in a small lab.
+    await this.awaitReady((pods) => !pods.some(isDns) || pods.filter(isDns).some(isReady));
     await awaitOrExplain(this.#context, async () => {
       const answers = workers.map(async (host): Promise<Unready[]> => {
         const failure = resolver && (await lookUpFromPod(host, resolver, signal));
@@ -151,11 +154,14 @@ export async function adoptCluster(
   const { client } = await connectToApiserver(master, await surveyHost(master), lab.observer);
   try {
     const adoption = new Adoption(context, client);
-    const hasWorkers = hostsWithRole(topology, 'node').length > 0;
+    const workers = hostsWithRole(topology, 'node');
+    const hasWorkers = workers.length > 0;
+    // The provisioner of an application's volumes runs the same image on every node.
+    const users = topology.application ? kubernetesNodeHosts(topology) : workers;
     const canLoad = runtime === 'containerd';
     await Promise.all([
-      adoption.awaitReady(() => false),
-      canLoad && loadImages(context, Object.values(LOGAPI_IMAGES), archives),
+      adoption.awaitReady(() => true),
+      canLoad && loadImages(context, users, Object.values(LOGAPI_IMAGES), archives),
       labelNodesWithRole(context, 'node'),
       topology.supply?.includes('dns') && labelNodesWithRole(context, 'master'),
     ]);

@@ -34,6 +34,7 @@ const MANUAL = 'docs/provision.md';
 export function nameOfCommand({ run }: ProvisionCommand, index: number, key = 'provision'): string {
   const words = run
     .replace(/^\s*cd \S+ +&&/, '')
+    .replaceAll(/=(\$\([^)]*\)|"[^"]*"|'[^']*')/g, '=')
     .trim()
     .split(/\s+/);
   return `${key}[${index}] (${words.find((word) => !/^(sudo|bash|sh|-.*)$|=/.test(word)) ?? words[0] ?? ''})`;

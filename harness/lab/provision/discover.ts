@@ -115,28 +115,32 @@ function whyNoPart(
   };
 }
 
-async function findEndpoint(
+async function resolveEndpoint(
   { lab, topology }: LabStepContext,
-  surveys: readonly HostSurvey[],
-  master: HostSurvey,
-  apiPort: number,
-): Promise<SurveyedVip | Unready> {
-  const resolve = async (host: string, server: string): Promise<UsedEndpoint> => {
-    const url = new URL(server);
-    const name = hostnameOfUrl(url);
-    const address =
-      name === 'localhost' || name === '::1' ? '127.0.0.1' : await resolveOnHost(name, lab.host(host));
-    // The gateway answers for every name that the lab lacks.
-    if (address === sideMachineAddresses(topology).gateway && address !== name)
-      throw new UsageError(`the name ${name} of the API has no address in the lab`, {
-        hint: `add names: { ${name}: <its address> } to the topology`,
-      });
-    return {
-      address,
-      port: Number(url.port || 443),
-      name: address === name || isLoopbackAddress(address) ? undefined : name,
-    };
+  host: string,
+  server: string,
+): Promise<UsedEndpoint> {
+  const url = new URL(server);
+  const name = hostnameOfUrl(url);
+  const address =
+    name === 'localhost' || name === '::1' ? '127.0.0.1' : await resolveOnHost(name, lab.host(host));
+  // The gateway answers for every name that the lab lacks.
+  if (address === sideMachineAddresses(topology).gateway && address !== name)
+    throw new UsageError(`the name ${name} of the API has no address in the lab`, {
+      hint: `add names: { ${name}: <its address> } to the topology`,
+    });
+  return {
+    address,
+    port: Number(url.port || 443),
+    name: address === name || isLoopbackAddress(address) ? undefined : name,
   };
+}
+
+/** Returns the endpoints of the workers' kubelets, and then those of the administrators' kubeconfigs. */
+function usedEndpoints(
+  context: LabStepContext,
+  surveys: readonly HostSurvey[],
+): Promise<readonly UsedEndpoint[]> {
   const servers = [
     ...surveys
       .filter((one) => !hasProgram(one, 'kube-apiserver'))
@@ -145,11 +149,24 @@ async function findEndpoint(
       .filter((one) => hasProgram(one, 'kube-apiserver'))
       .map(({ name, server }) => [name, server] as const),
   ];
-  const used = await Promise.all(
-    servers.flatMap(([host, server = '']) => (URL.canParse(server) ? resolve(host, server) : [])),
+  return Promise.all(
+    servers.flatMap(([host, server = '']) =>
+      URL.canParse(server) ? resolveEndpoint(context, host, server) : [],
+    ),
   );
+}
+
+async function findEndpoint(
+  context: LabStepContext,
+  surveys: readonly HostSurvey[],
+  master: HostSurvey,
+  apiPort: number,
+): Promise<SurveyedVip | Unready> {
+  const { lab, topology } = context;
+  const used = await usedEndpoints(context, surveys);
   const { open, expected: { endpoint: written } = {} } = topology.provision ?? {};
-  const said = written === undefined ? undefined : await resolve(master.name, `https://${written}`);
+  const said =
+    written === undefined ? undefined : await resolveEndpoint(context, master.name, `https://${written}`);
   if (said && !open?.vip && said.address !== topology.vip.address)
     throw untrueError('endpoint', `${written}`, `also vip: ${topology.vip.address}`);
   const given = open?.vip
@@ -200,32 +217,31 @@ function describeLayout(
   const inventory = { name, observer, hosts: planned.hosts.map((host) => ({ name: host.name, ssh: {} })) };
   const found = topologyFromSurvey(inventory, observer.address, { kubernetes, surveys, vip });
   const hasWorkers = found.hosts.some(({ roles }) => roles.includes('node'));
-  const hosts = planned.hosts.map(
-    ({ priority: _, etcdName: __, etcdDataDir: ___, ...plan }, index): HostPlan => {
-      const surveyed = found.hosts[index] ?? plan;
-      const node = nodes.find(({ metadata }) => metadata?.name === plan.name);
-      // Taints such as not-ready pass.
-      const takesPods =
-        node !== undefined &&
-        !node.spec?.taints?.some(
-          ({ key, effect }) => effect !== 'PreferNoSchedule' && !key.startsWith('node.kubernetes.io/'),
-        );
-      const mayHoldVip = vip.instances.some(({ host }) => host === plan.name) || plan.address === vip.address;
-      const given = provision?.open?.rolesOf.includes(plan.name) ? undefined : plan.roles;
-      return {
-        ...omit(surveyed, 'ssh'),
-        ...plan,
-        roles: confirmRoles(surveyed, given, { takesPods, hasWorkers, mayHoldVip }),
-      };
-    },
-  );
+  const hosts = planned.hosts.map((planOfHost, index): HostPlan => {
+    const plan = omit(planOfHost, 'priority', 'etcdName', 'etcdDataDir');
+    const surveyed = found.hosts[index] ?? plan;
+    const node = nodes.find(({ metadata }) => metadata?.name === plan.name);
+    // Taints such as not-ready pass.
+    const takesPods =
+      node !== undefined &&
+      !node.spec?.taints?.some(
+        ({ key, effect }) => effect !== 'PreferNoSchedule' && !key.startsWith('node.kubernetes.io/'),
+      );
+    const mayHoldVip = vip.instances.some(({ host }) => host === plan.name) || plan.address === vip.address;
+    const given = provision?.open?.rolesOf.includes(plan.name) ? undefined : plan.roles;
+    return {
+      ...omit(surveyed, 'ssh'),
+      ...plan,
+      roles: confirmRoles(surveyed, given, { takesPods, hasWorkers, mayHoldVip }),
+    };
+  });
   const [distribution = 'kubeadm'] = surveys.flatMap(
     (one) => (hasProgram(one, 'kube-apiserver') && detectDistributionName(one)) || [],
   );
   const { distribution: said = distribution } = provision?.expected ?? {};
   if (said !== distribution)
     throw untrueError('distribution', said, `your commands installed ${distribution}`);
-  const { haproxy: _, balancer: __, hasEtcdPods: ___, etcdServers: ____, ...kept } = planned;
+  const kept = omit(planned, 'haproxy', 'balancer', 'hasEtcdPods', 'etcdServers');
   const hasEndpoint = vip.port !== apiPort || vip.name !== undefined;
   const topology: Topology = {
     ...kept,

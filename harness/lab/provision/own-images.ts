@@ -1,7 +1,8 @@
 // Loads the images of holdfast's own pods into the containerd that the user's commands have installed.
-import { kubernetesNodeHosts } from '../../domain/description.ts';
+import type { HostPlan } from '../../domain/description.ts';
 import type { Host } from '../../hosts/host.ts';
 import { SHARED_FOLDER } from '../../hosts/provider.ts';
+import { filterAsync } from '../../util/filter-async.ts';
 import { IMPORT_IMAGE_COMMAND, type LabStepContext, runOnEachHost } from '../build/context.ts';
 
 /** Returns the archive of an image, by its name in pod specs. */
@@ -15,25 +16,33 @@ for archive in ${IMAGES_FOLDER}/*; do
   [ ! -e "$archive" ] || echo "$present" | grep -qxF "docker.io/holdfast/\${archive##*/}" || ${IMPORT_IMAGE_COMMAND} - < "$archive"
 done`;
 
-export async function loadImages(
-  context: LabStepContext,
+/** Puts the archives into the shared folder, unless they are there. */
+export async function stageImages(
+  host: Host,
   names: readonly string[],
   archives: ImageArchives,
 ): Promise<void> {
-  const { lab, topology, signal } = context;
-  const nodes = kubernetesNodeHosts(topology);
-  const lists = await Promise.all(
-    nodes.map(({ name }) => lab.host(name).run(['sh', '-c', LIST_COMMAND], { signal })),
-  );
-  const missing = names.filter((name) =>
-    lists.some(({ stdout }) => !stdout.split('\n').includes(`docker.io/${name}`)),
-  );
-  if (missing.length === 0) return;
-  await Promise.all(
-    missing.map(async (name) =>
-      lab.hosts[0]?.upload(`${IMAGES_FOLDER}/${name.replace(/.*\//, '')}`, await archives(name)),
-    ),
-  );
+  for (const name of names) {
+    const path = `${IMAGES_FOLDER}/${name.replace(/.*\//, '')}`;
+    const { exitCode } = await host.run(['test', '-e', path], { acceptExitCodes: [0, 1] });
+    if (exitCode !== 0) await host.upload(path, await archives(name));
+  }
+}
+
+/** @param nodes those on which the pods may run */
+export async function loadImages(
+  context: LabStepContext,
+  nodes: readonly HostPlan[],
+  names: readonly string[],
+  archives: ImageArchives,
+): Promise<void> {
+  const { lab, signal } = context;
+  const [first] = await filterAsync(nodes, async ({ name: host }) => {
+    const { stdout } = await lab.host(host).run(['sh', '-c', LIST_COMMAND], { signal });
+    return names.some((name) => !stdout.split('\n').includes(`docker.io/${name}`));
+  });
+  if (!first) return;
+  await stageImages(lab.host(first.name), names, archives);
   await runOnEachHost(context, nodes, (host) => importMissingImages(host, signal));
 }
 

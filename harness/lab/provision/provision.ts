@@ -24,11 +24,12 @@ import { installUserPodNetwork } from '../build/user-files/pods.ts';
 import { checkUserFiles } from '../build/user-files/rejections.ts';
 import { describeMissedDownloads, readDownloads, saveDownloads } from '../gateway/record.ts';
 import { ensureGateway } from '../gateway/start.ts';
-import { adoptCluster } from './adopt.ts';
+import { LOGAPI_IMAGES } from '../images/index.ts';
+import { adoptCluster, type Adopted } from './adopt.ts';
 import { withAdvice } from './advice.ts';
 import { nameOfCommand, runCommand } from './commands.ts';
 import { discoverLayout, type Layout } from './discover.ts';
-import type { ImageArchives } from './own-images.ts';
+import { type ImageArchives, stageImages } from './own-images.ts';
 import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
 import { unreadyError } from './readiness.ts';
@@ -63,7 +64,11 @@ class Provisioning {
       this.#prepare(context),
     );
     // After a failure, the control machine is removed with the lab.
-    await machine.whileHostsMayReboot(() => this.#runCommands(machine.host));
+    const images = this.context.topology.os === undefined ? [] : Object.values(LOGAPI_IMAGES);
+    await Promise.all([
+      machine.whileHostsMayReboot(() => this.#runCommands(machine.host)),
+      stageImages(machine.host, images, this.#options.archives),
+    ]);
     const [layout] = await Promise.all([
       this.#step('hosts surveyed', HOUR_MS, async (context) => {
         await closeHostsToCommands(context);
@@ -162,13 +167,12 @@ class Provisioning {
       await this.#redescribe({ ...read, podNetwork, cluster: { ...read.cluster, distribution } });
     };
     await describe(first);
-    await Promise.all([checkUserFiles(now()), linkKubeconfigs(now()), copyUserImages(now())]);
-    await installUserPodNetwork(now());
-    const { hasAddedDns, untested, images, ...dns } = await adoptCluster(
-      now(),
-      first.runtime,
-      this.#options.archives,
-    );
+    const adopt = async (): Promise<Adopted> => {
+      await Promise.all([linkKubeconfigs(now()), copyUserImages(now())]);
+      await installUserPodNetwork(now());
+      return adoptCluster(now(), first.runtime, this.#options.archives);
+    };
+    const [{ hasAddedDns, untested, images, ...dns }] = await Promise.all([adopt(), checkUserFiles(now())]);
     // A VIP that pods hold appears only now.
     if (this.#plan.open?.vip && !hasMovingVip(first.topology))
       await describe((await discoverLayout(before)) ?? first);

@@ -31,20 +31,20 @@ const POLL_INTERVAL_MS = 500;
 const MAX_NAMED = 4;
 const MAX_LINE_LENGTH = 400;
 
-/** Prints the last errors of the units that fail or run Kubernetes, and the last lines of the pods that the arguments name. */
+/** Prints the last lines of the pods that the arguments name, and the last errors of the units that fail or run Kubernetes. */
 const PRINT_LOGS_SCRIPT = `exec 2> /dev/null; journalctl --sync
 failing=$(systemctl list-units --type service --state failed,auto-restart --plain --no-legend | sed 's/\\.service .*//')
 show() { awk '{ key = $0; gsub(/[0-9a-f]*[0-9][0-9a-f]*/, "", key); last[key] = NR; line[NR] = $0 }
   END { for (key in last) print last[key], line[last[key]] }' | sort -n | tail -n 3 | sed "s|^[0-9]* |$1: |"; }
-for unit in $(printf '%s\\n' $failing kubelet containerd crio ${DISTRIBUTION_UNITS.join(' ')} | awk '!seen[$0]++'); do
-  journalctl --boot --since=-3min --lines 400 --output cat --quiet "_SYSTEMD_UNIT=$unit.service" |
-    grep -iE '^[EF][0-9]{4} |error|fatal|alert|emerg|panic' | show "$unit"
-done
 for pod; do
   for file in /var/log/containers/$pod*.log; do
     name=\${file##*/}; [ ! -e "$file" ] || tail -n 20 "$file" | cut -d ' ' -f 4- | show "\${name%%_*}"
   done
-done | awk '!seen[$0]++' | tail -n 8`;
+done | awk '!seen[$0]++' | tail -n 8
+for unit in $(printf '%s\\n' $failing kubelet containerd crio ${DISTRIBUTION_UNITS.join(' ')} | awk '!seen[$0]++'); do
+  journalctl --boot --since=-3min --lines 400 --output cat --quiet "_SYSTEMD_UNIT=$unit.service" |
+    grep -iE '^[EF][0-9]{4} |error|fatal|alert|emerg|panic' | show "$unit"
+done`;
 
 /** Returns the lines with which a message quotes the logs of a host. */
 export async function quoteLogs(

@@ -34,7 +34,12 @@ test('the shards of a run with commands divide the suite that fits the built des
   const plansOf = async (shard?: { current: number; total: number }) => {
     const request = { scenarios: ['nightly'], topology, kubernetes: 'v1.34.3', mirror: folder, shard };
     const before = await resolveRunRequest(request, vi.fn(), true);
-    const provision = { folder, commands: [], digest: '', outcome: { hasLeftCluster: true, standIns: [] } };
+    const provision = {
+      folder,
+      commands: [],
+      digest: '',
+      outcome: { hasLeftCluster: true, added: [], untested: [] },
+    };
     const after = await withBuiltTopology(before, { ...before.topology, provision });
     return { before: before.scenarios, after: after.scenarios };
   };

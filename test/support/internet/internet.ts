@@ -37,6 +37,7 @@ export class Internet {
   readonly requests: SeenRequest[] = [];
   /** Answers for single addresses, which win over the files. */
   readonly handlers = new Map<string, Handler>();
+  onRequest: ((request: SeenRequest) => void) | undefined;
   /** While this is set, every connection is cut off. */
   isAway = false;
   #registry: Registry | undefined;
@@ -118,7 +119,9 @@ export class Internet {
   #serve(request: IncomingMessage, response: ServerResponse, url: URL): void {
     if (this.isAway) return void request.socket.destroy();
     const { method = '', headers } = request;
-    this.requests.push({ method, url: url.href, headers });
+    const seen = { method, url: url.href, headers };
+    this.requests.push(seen);
+    this.onRequest?.(seen);
     const address = DELIVERY_SITES.includes(url.hostname)
       ? url.pathname.slice(1)
       : `${url.hostname}${url.pathname}`;

@@ -9,7 +9,7 @@ const privilegesWithout = (...missing: readonly string[]): object | undefined =>
     { runId: 'r', topology: TOPOLOGY, provider: 'containers', instance: 0, createdAt: '' },
     plan,
     { reference: 'host', command: [] },
-    { missingCapabilities: missing, hasModules: true, hasCgroupV2: true, memoryBytes: 1 },
+    { missingCapabilities: missing, hasModules: true, hasCgroupV2: true, memoryBytes: 1, kernel: {} },
   ).HostConfig;
 
 test('a host gets neither the clock nor the disks of the machine', () => {

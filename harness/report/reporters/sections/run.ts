@@ -43,7 +43,7 @@ function computeReportSections(report: RunReport): ReportSections {
   };
 }
 
-function runDetailsAppendix({ result, topology }: RunReport, seed: string | undefined): SectionBlock {
+function runDetailsAppendix({ result }: RunReport, seed: string | undefined): SectionBlock {
   const { run } = result;
   const merged = run.shards?.filter((shard) => shard.run !== undefined).length;
   return foldedSection(

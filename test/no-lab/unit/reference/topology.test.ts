@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { z } from 'zod';
-import { inventorySchema } from '../../../../harness/cluster/survey/inventory.ts';
 import { valueAtPath } from '../../../../harness/config/located-yaml.ts';
 import { listTopologies } from '../../../../harness/config/read-topology.ts';
 import { DEFAULT_ETCD_TIMES } from '../../../../harness/domain/facts.ts';
@@ -57,12 +56,12 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
     'whether a control-plane node [stops its keepalived](topology.md#guard) when it loses kubelet or the network',
   ],
   dns: [
-    'how CoreDNS runs on the control-plane nodes',
+    "how holdfast's CoreDNS runs on the control-plane nodes; `none` also says that your installer brings no DNS",
     '`none`; with `application`, `kubeadm` or `provision`, `deployment`',
   ],
   protect: ['names of hosts that no fault may affect'],
   endpoint: [
-    'attached clusters only: address at which clients reach the API, as `host` or `host:port`',
+    'for an attached cluster or with `provision`: address at which clients reach the API, as `host` or `host:port`',
     "from the administrator's kubeconfig",
   ],
   hosts: ['The hosts of the cluster. This list replaces the five hosts of the reference design.'],
@@ -70,7 +69,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   'hosts[].address': ['IPv4 address; for `attach` also a DNS name', 'required in a lab'],
   'hosts[].roles': [
     '`master` is a control-plane node, and `node` a worker; a host can be both. A `balancer` is a separate load balancer that holds the VIP',
-    'required, except for `attach`',
+    'required, except for `attach` and with `provision`',
   ],
   'hosts[].priority': [
     "keepalived's priority; the working host with the highest priority holds the VIP",
@@ -123,11 +122,22 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
   provision: [
     '[Your installer](provision.md), as a list of commands. An entry is a command for the control machine, or a mapping with `run`, `hosts`, `with` and `timeout`.',
   ],
+  os: [
+    'An image of the Debian or RHEL family, such as `debian:12`, from which your installer gets [blank hosts](provision.md#the-hosts).',
+    'hosts with Kubernetes installed',
+  ],
+  downloads: [
+    'Sites from which your installer may [download](provision.md#downloads), beyond the usual ones.',
+  ],
+  distribution: [
+    'What your installer must have installed.',
+    '[found on the hosts](provision.md#what-holdfast-finds)',
+  ],
   supply: [
     'What holdfast may [add to your design](provision.md#what-holdfast-supplies). The rest must be yours.',
-    '`[cluster]` with `provision`, otherwise everything',
+    'nothing with `os`, `[cluster]` with `provision`, otherwise everything',
   ],
-  image: ['A Dockerfile that [extends the image of the hosts](provision.md#what-your-commands-find).'],
+  image: ['A Dockerfile that [extends the image of the hosts](provision.md#the-hosts).'],
   interface: ["The name of the hosts' interface in a lab.", '`eth0`, or the name in your `files`'],
   names: ['Further names that your DNS has, with their addresses.'],
   application: ['[Your application](application.md), which holdfast installs in a lab.'],
@@ -174,7 +184,7 @@ const KEYS: Readonly<Record<string, readonly [meaning: string, computedDefault?:
 /** The keys that `run`, `up`, `predict`, `lint` and `attach` accept in one file. */
 function allKeys(): readonly SchemaKey[] {
   const order = Object.keys(KEYS);
-  const schema = topologySchema.extend({ upgrade: upgradeSchema, endpoint: inventorySchema.shape.endpoint });
+  const schema = topologySchema.extend({ upgrade: upgradeSchema });
   return [
     ...keysOf(z.toJSONSchema(schema), (path) => path.endsWith('.ssh')),
     ...keysOf(z.toJSONSchema(kubeVipSchema), undefined, 'vip'),
