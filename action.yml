@@ -76,6 +76,14 @@ runs:
         # images complete it after the run. Shards share their images.
         job=$(sed -E 's/--shard[ =][^ ]+//' <<< "$ARGUMENTS" | sha256sum)
         echo "images=holdfast-images/$KUBERNETES/${job:0:8}/" >> "$GITHUB_OUTPUT"
+        echo "downloads=holdfast-downloads/${job:0:8}/" >> "$GITHUB_OUTPUT"
+    - uses: actions/cache/restore@v4
+      id: downloads
+      if: ${{ inputs.watch == '' && inputs.lint == '' }}
+      with:
+        path: ${{ runner.temp }}/holdfast-downloads
+        key: ${{ steps.prepare.outputs.downloads }}none
+        restore-keys: ${{ steps.prepare.outputs.downloads }}
     - uses: actions/cache/restore@v4
       id: images
       if: ${{ inputs.watch == '' && inputs.lint == '' }}
@@ -97,6 +105,7 @@ runs:
       shell: bash
       env:
         IMAGES: ${{ runner.temp }}/holdfast-images.tar
+        HOLDFAST_DOWNLOAD_CACHE: ${{ runner.temp }}/holdfast-downloads
         HOLDFAST_KUBERNETES: ${{ inputs.kubernetes }}
         ARGUMENTS: ${{ inputs.scenarios }} ${{ inputs.arguments }}
       run: |
@@ -131,6 +140,24 @@ runs:
         sudo docker save --output "$IMAGES" $tags
         sudo chown "$(id -u)" "$IMAGES"
         echo "key=$key" >> "$GITHUB_OUTPUT"
+    - id: pack-downloads
+      if: ${{ always() && inputs.watch == '' && inputs.lint == '' }}
+      shell: bash
+      env:
+        FOLDER: ${{ runner.temp }}/holdfast-downloads
+        KEY_PREFIX: ${{ steps.prepare.outputs.downloads }}
+        RESTORED_KEY: ${{ steps.downloads.outputs.cache-matched-key }}
+      run: |
+        [ -d "$FOLDER" ] || exit 0
+        sudo chown --recursive "$(id -u)" "$FOLDER"
+        # Files are named by their digests. Small ones, such as indexes, change too often to upload the cache for them.
+        key=$KEY_PREFIX$(find "$FOLDER" -type f -size +1M -printf '%f\n' | sort | sha256sum | cut -c 1-16)
+        [ "$key" = "$RESTORED_KEY" ] || echo "downloads-key=$key" >> "$GITHUB_OUTPUT"
+    - if: ${{ always() && steps.pack-downloads.outputs.downloads-key }}
+      uses: actions/cache/save@v4
+      with:
+        path: ${{ runner.temp }}/holdfast-downloads
+        key: ${{ steps.pack-downloads.outputs.downloads-key }}
     - if: ${{ !cancelled() && inputs.gate == 'true' && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
       run: node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --gate

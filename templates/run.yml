@@ -34,10 +34,11 @@ spec:
   variables:
     HOLDFAST_KUBERNETES: $[[ inputs.kubernetes ]]
     HOLDFAST_REPORTS: holdfast-reports
+    # GitLab caches only what is in the project's folder.
+    HOLDFAST_DOWNLOAD_CACHE: .holdfast-downloads
   cache:
-    key: $[[ inputs.name ]]-reports
-    paths: [holdfast-reports/]
-    when: always
+    - { key: '$[[ inputs.name ]]-reports', paths: [holdfast-reports/], when: always }
+    - { key: holdfast-downloads, paths: [.holdfast-downloads/], when: always }
   script:
     - case ${DOCKER_HOST:-} in tcp://docker:*) unset DOCKER_HOST DOCKER_TLS_VERIFY DOCKER_CERT_PATH ;; esac
     # If this run ends before it has a report, that of an earlier run must not be taken for it.

@@ -127,6 +127,20 @@ test('the images are cached again only when they change, also if no input names 
   expect(await savedKey(first)).toSatisfy((key) => key !== undefined && key !== first);
 });
 
+test('the downloads are cached again only when a large file has changed', async () => {
+  const cwd = join(folder, 'downloads');
+  const savedKey = async (file: string, bytes: number, restored = ''): Promise<string | undefined> => {
+    mkdirSync(join(cwd, 'temp/holdfast-downloads'), { recursive: true });
+    writeFileSync(join(cwd, 'temp/holdfast-downloads', file), Buffer.alloc(bytes));
+    await runSteps(cwd, { kubernetes: '', arguments: '--dry-run', 'cache-matched-key': restored });
+    return outputsIn(cwd)['downloads-key'];
+  };
+  const first = await savedKey('package', 2e6);
+  expect(first).toMatch(/^holdfast-downloads\/\w{8}\/\w{16}$/);
+  expect(await savedKey('index', 100, first)).toBeUndefined();
+  expect(await savedKey('image', 2e6, first)).toSatisfy((key) => key !== undefined && key !== first);
+});
+
 test('later runs keep the results of earlier ones', async () => {
   const cwd = join(folder, 'later');
   finishRun(cwd, OLDER);
