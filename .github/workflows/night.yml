@@ -56,6 +56,19 @@ jobs:
         uses: actions/upload-artifact@v4
         with: { name: 'first-run-${{ matrix.name }}', path: reports }
 
+  # The tests download from a stand-in. This installer uses the public sites, through the gateway.
+  public-sites:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22 }
+      - run: npm start -- power-off-vip-holder --topology test/night/installers/kubeadm/lab.yaml --retries 0
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: { name: public-sites, path: reports }
+
   # The maker's box of a successor of CentOS, which the other jobs only have stand-ins for.
   rocky:
     runs-on: ubuntu-24.04

@@ -121,7 +121,7 @@ const OTHERS: readonly NightPart[] = [
     minutes: 6,
     argv: vitest(['unit', 'journals', 'programs']),
     env: { HOLDFAST_TEST_SEED: 'new' },
-    packages: ['shellcheck', 'tinyproxy-bin'],
+    packages: ['shellcheck', 'tinyproxy-bin', 'docker-registry'],
   },
   // Together, these two run every test with the tag night.
   {
@@ -150,7 +150,10 @@ const OTHERS: readonly NightPart[] = [
   onCluster('start-lab', 10, 'start-lab', 'vitest-example'),
   onCluster('lab-facts', 4, 'lab-facts'),
   onCluster('layouts', 7, 'layouts'),
-  onCluster('user-files', 8, 'user-files', 'installer'),
+  onCluster('user-files', 6, 'user-files'),
+  oneTest('installers', 'commands', 7),
+  oneTest('installers', 'kubeadm', 9),
+  { ...oneTest('installers', 'k0s', 5), whyNot: () => whyNotWith('k0s') },
   onCluster('copy', 30, 'copy'),
   onCluster('attach', 18, 'attach'),
   onCluster('safety', 35, 'safety'),

@@ -46,7 +46,7 @@ worker() {
   mkdir -p /opt/cni/bin /etc/cni/net.d
   cp /usr/lib/cni/{bridge,host-local,loopback} /opt/cni/bin
   cat > /etc/cni/net.d/10-bridge.conf << END
-{ "cniVersion": "0.4.0", "name": "pods", "type": "bridge", "isDefaultGateway": true, "hairpinMode": true,
+{ "cniVersion": "0.4.0", "name": "pods", "type": "bridge", "isDefaultGateway": true, "hairpinMode": true, "ipMasq": true,
   "ipam": { "type": "host-local", "subnet": "10.244.2$own.0/24", "dataDir": "/run/cni" } }
 END
   printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=ip route replace %s via %s\n[Install]\nWantedBy=multi-user.target\n' \

@@ -1,0 +1,140 @@
+// Real installers on blank hosts, and small wrong ones that must fail with their cause. All downloads come from the stand-in for the
+// internet, or from this machine's package sources.
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, afterEach, expect, test, vi } from 'vitest';
+import { stringify } from 'yaml';
+import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
+import { remains } from '../../support/clusters/machine-remains.ts';
+import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
+import { keptFolder } from '../../support/kept-folder.ts';
+import { labOf, startSites } from './sites.ts';
+
+const HOSTS = [
+  { name: 'CP-1', address: '10.10.60.11' },
+  { name: 'worker', address: '10.10.60.12' },
+];
+const PLAYBOOK = `- hosts: all
+  become: true
+  tasks:
+    - lineinfile: { path: /etc/hosts, line: 10.10.60.99 edited }
+    - modprobe: { name: br_netfilter }
+    - sysctl: { name: net.ipv4.ip_nonlocal_bind, value: '1' }
+    - reboot: { post_reboot_delay: 2 }
+    - command: getent hosts edited api.prod.test
+`;
+const kubeadm = (flags = '') => [
+  { hosts: 'cp-1', run: `kubeadm init ${flags} && kubeadm token create --print-join-command > join.sh` },
+  { hosts: 'worker', run: 'bash join.sh' },
+];
+
+const cache = mkdtempSync(join(tmpdir(), 'holdfast-downloads-'));
+const internet = await startSites(cache);
+const before = await remains();
+
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  internet.isAway = false;
+  expect(await remains()).toEqual(before);
+});
+afterAll(async () => {
+  await internet.close();
+  rmSync(cache, { recursive: true });
+});
+
+async function run(folder: string, topology: string, scenario = 'power-off-vip-holder') {
+  const words = ['run', scenario, '--topology', topology, '--retries', '0', '--reports', folder];
+  const ended: Ended = await startHoldfast(stateDirectory(), ...words).ended;
+  writeFileSync(join(folder, 'screen.txt'), ended.stdout + ended.stderr);
+  const report = /^report: (.*)\/report\.html$/m.exec(ended.stdout)?.[1] ?? '';
+  const read = (name: string): string => readFileSync(join(report, 'hosts', name), 'utf8');
+  return { ...ended, screen: ended.stdout.replaceAll(/\s+/g, ' '), read };
+}
+
+function build(name: string, keys: object, files: Readonly<Record<string, string>> = {}, scenario?: string) {
+  const folder = keptFolder(`installers/${name}`);
+  mkdirSync(join(folder, 'repository'));
+  for (const [file, text] of Object.entries({ ...files, 'lab.yaml': stringify({ hosts: HOSTS, ...keys }) }))
+    writeFileSync(join(folder, 'repository', file), text);
+  return run(folder, join(folder, 'repository/lab.yaml'), scenario);
+}
+
+test('kubeadm from packages survives a power cut, and builds again while the sites are away', async () => {
+  const first = await run(keptFolder('installers/kubeadm'), labOf('kubeadm'));
+  expect(first.exitCode, first.stdout).toBe(0);
+  expect(first.screen).not.toContain('holdfast supplied');
+  expect(first.read('downloads.jsonl')).toMatch(/kubelet_1\.34\.3.*"downloaded".*"sha256":"\w{64}"/);
+  expect(internet.requests.filter(({ url }) => /prod-cdn.*\/kubelet_/.test(url))).toHaveLength(1);
+
+  internet.isAway = true;
+  vi.stubEnv('NO_PROXY', '');
+  const second = await run(keptFolder('installers/kubeadm-away'), labOf('kubeadm'), 'kill-apiserver');
+  expect(second.exitCode, second.stdout).toBe(0);
+  expect(second.read('downloads.jsonl')).not.toContain('"downloaded"');
+});
+
+// Without externalAddress, the workers of k0s use the controller that made their token.
+test('k0s from a script fails a power cut, because its workers bypass the VIP', async () => {
+  const { screen, exitCode } = await run(keptFolder('installers/k0s'), labOf('k0s'));
+  expect(screen).toContain('kubelet on worker-1 depends on cp-1 alone');
+  expect(exitCode).toBe(1);
+});
+
+test('commands can do what installers do, and blank hosts get no cluster from holdfast', async () => {
+  vi.stubEnv('NAMED', 'open-sesame').stubEnv('NOT_NAMED', 'x');
+  internet.publish('mirror.prod.test/tool', 'real');
+  const provision = [
+    { run: 'echo "it is $NAMED"; test "$NAMED" = open-sesame -a -z "$NOT_NAMED"', with: ['NAMED'] },
+    'test -z "$NAMED"; test -e /from-dockerfile',
+    'ansible-playbook -i inventory.ini site.yml',
+    {
+      hosts: 'worker',
+      run: 'test -z "$(command -v kubeadm containerd node)"; curl -f https://mirror.prod.test/tool > got',
+    },
+    'test "$(cat got)" = real',
+  ];
+  const keys = { os: 'debian:12', image: 'lab.Dockerfile', downloads: ['mirror.prod.test'] };
+  const { exitCode, screen, read } = await build(
+    'usual',
+    { ...keys, names: { 'api.prod.test': '10.10.60.10' }, provision },
+    {
+      'inventory.ini':
+        'CP-1 ansible_user=deploy ansible_port=2222\nb ansible_host=10.10.60.12 ansible_user=ubuntu\n',
+      'site.yml': PLAYBOOK,
+      'lab.Dockerfile': 'ARG HOST_IMAGE\nFROM $HOST_IMAGE\nCOPY site.yml /from-dockerfile\n',
+    },
+  );
+  expect([exitCode, screen]).toEqual([3, expect.stringContaining('your commands left no cluster')]);
+  expect(read('provision.log')).toContain('it is ***');
+});
+
+test('commands that hide a refused download get no cluster from holdfast', async () => {
+  const hosts = HOSTS.map((host) => ({ ...host, roles: ['master', 'etcd'] }));
+  const provision = ['curl -sf https://get.tool.test/ | sh'];
+  const { exitCode, screen } = await build('refused', { hosts, vip: '10.10.60.10', provision });
+  expect(screen).toMatch(
+    /left no cluster.*refused https:\/\/get\.tool\.test\/.*downloads: \[get\.tool\.test\]/,
+  );
+  expect(exitCode).toBe(3);
+});
+
+test('commands that fail end the build with their last lines, and name the limit that they met', async () => {
+  const { exitCode, screen } = await build('failing', {
+    provision: [{ hosts: 'all', run: 'yum install tool' }],
+  });
+  expect(screen).toMatch(/on cp-1 failed with exit code 127:.*yum: command not found.*family of RHEL/);
+  expect(exitCode).toBe(3);
+});
+
+test('commands that install no pod network fail with the reason of the nodes', async () => {
+  const { exitCode, screen } = await build('no-network', { provision: kubeadm() });
+  expect(screen).toMatch(/does not become ready.*cni plugin not initialized.*supply: \[pod-network\]/);
+  expect(exitCode).toBe(3);
+});
+
+test('commands get a pod network and a DNS if supply names them, and the report says so', async () => {
+  const keys = { provision: kubeadm('--skip-phases addon/coredns'), supply: ['pod-network', 'dns'] };
+  const { screen } = await build('supplied', keys, {}, 'kill-apiserver');
+  expect(screen).toContain('Not tested: your pod network and DNS (holdfast supplied its own)');
+});
