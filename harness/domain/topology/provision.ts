@@ -1,5 +1,7 @@
 // The user's own installer in a lab: the key `provision` of a topology.
-import type { DistributionName } from '../description.ts';
+
+/** The distributions that commands can install on a Linux with systemd. */
+export const INSTALLABLE_DISTRIBUTIONS = ['kubeadm', 'kubespray', 'k0s', 'k3s', 'RKE2', 'MicroK8s'] as const;
 
 export interface ProvisionCommand {
   readonly run: string;
@@ -23,7 +25,7 @@ export interface ProvisionPlan {
   /** What else the topology says about the result of the commands. */
   readonly expected?: {
     readonly endpoint?: string | undefined;
-    readonly distribution?: DistributionName | undefined;
+    readonly distribution?: (typeof INSTALLABLE_DISTRIBUTIONS)[number] | undefined;
   };
   /** Set once the commands have run, so that the topology describes what they left on the hosts. */
   readonly outcome?: ProvisionOutcome;

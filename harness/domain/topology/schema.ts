@@ -2,18 +2,8 @@
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
 import { parseDurationMs } from '../../util/duration.ts';
-import type { DistributionName } from '../description.ts';
-import { SUPPLIES } from './provision.ts';
+import { INSTALLABLE_DISTRIBUTIONS, SUPPLIES } from './provision.ts';
 
-/** The distributions that commands can install on a Linux with systemd. */
-const INSTALLABLE_DISTRIBUTIONS = [
-  'kubeadm',
-  'kubespray',
-  'k0s',
-  'k3s',
-  'RKE2',
-  'MicroK8s',
-] as const satisfies readonly DistributionName[];
 const HOST_ROLES = ['master', 'node', 'etcd', 'balancer'] as const;
 
 function validatedString(isValid: (value: string) => boolean, expected: string): z.ZodString {
