@@ -21,7 +21,8 @@ provision:
 `;
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-installer-'));
 
-async function measureBuild(title: string, signal: AbortSignal): Promise<void> {
+/** Returns whether the cache had every package and image. */
+async function measureBuild(signal: AbortSignal): Promise<boolean> {
   const words = [
     'run',
     'kill-apiserver',
@@ -38,7 +39,12 @@ async function measureBuild(title: string, signal: AbortSignal): Promise<void> {
   const boot = Math.max(...secondsOf(/: host /));
   const total = (provision?.totalMs ?? NaN) / 1000;
   const times = `${total.toFixed(0)} s; the commands ${commands.toFixed(0)} s, the boot ${boot.toFixed(0)} s`;
-  console.log(`${title}: ${times}; ratio ${(total / (commands + boot)).toFixed(2)}`);
+  const record = readFileSync(join(folder, 'reports/latest/hosts/downloads.jsonl'), 'utf8');
+  const isCached = !/(\.deb|\/blobs\/[\w:]+)","outcome":"downloaded"/.test(record);
+  console.log(
+    `${isCached ? 'cached' : 'first'} build: ${times}; ratio ${(total / (commands + boot)).toFixed(2)}`,
+  );
+  return isCached;
 }
 
 /** The gateway has a process on this machine and one in the lab. */
@@ -83,7 +89,11 @@ async function measureMemory(internet: Internet, signal: AbortSignal): Promise<v
     '--reports',
     join(folder, 'reports'),
   ];
-  const answer = await holdfast(ROOT, words, { signal, acceptExitCodes: [3] });
+  const answer = await holdfast(ROOT, words, {
+    signal,
+    acceptExitCodes: [3],
+    env: { HOLDFAST_DOWNLOAD_CACHE: join(folder, 'downloads') },
+  });
   clearInterval(timer);
   if (!answer.includes('left no cluster')) throw new Error(answer);
   console.log(
@@ -92,11 +102,10 @@ async function measureMemory(internet: Internet, signal: AbortSignal): Promise<v
 }
 
 async function measure(signal: AbortSignal): Promise<void> {
-  const internet = await startSites(join(folder, 'downloads'));
+  const internet = await startSites();
   try {
     await measureMemory(internet, signal);
-    await measureBuild('first build', signal);
-    await measureBuild('cached build', signal);
+    if (!(await measureBuild(signal))) await measureBuild(signal);
   } finally {
     await internet.close();
   }

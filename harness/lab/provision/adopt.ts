@@ -60,7 +60,11 @@ class Adoption {
         const [nodes, pods] = await Promise.all([listNodes(this.#client), this.#listPods()]);
         const ofNodes = unreadyNodes(nodes);
         if (ofNodes.length === 0 && isEnough(pods)) return { done: pods };
-        const ofPods = unreadyPods(pods.filter(({ spec }) => ofNodes.length === 0 || spec?.nodeName));
+        const placed = pods.filter(({ spec }) => ofNodes.length === 0 || spec?.nodeName);
+        const ofPods = [
+          ...unreadyPods(placed.filter((pod) => !isOurs(pod))),
+          ...unreadyPods(placed.filter(isOurs)),
+        ];
         return { unready: [...ofPods.slice(0, 2), ...ofNodes, ...ofPods.slice(2)] };
       } catch (thrown) {
         const { name: host } = firstMaster(this.#context);

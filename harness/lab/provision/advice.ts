@@ -18,7 +18,7 @@ const LIMITS: readonly (readonly [message: RegExp, advice: string])[] = [
     "this machine's kernel lacks that kind of network interface",
   ],
   [
-    /cgroups? ?v1 (support )?is|not run on a host using cgroup v1/i,
+    /\[ERROR SystemVerification\]: cgroups v1|not run on a host using cgroup v1/i,
     'this machine has cgroup v1: use a machine with cgroup v2, or set failCgroupV1: false for kubelet in the lab',
   ],
   [

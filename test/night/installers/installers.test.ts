@@ -1,7 +1,6 @@
 // Real installers on blank hosts, and small wrong ones that must fail with their cause. All downloads come from the stand-in for the
 // internet, or from this machine's package sources.
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
@@ -9,7 +8,7 @@ import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
 import { remains } from '../../support/clusters/machine-remains.ts';
 import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
-import { labOf, startSites } from './sites.ts';
+import { cacheOf, labOf, startSites } from './sites.ts';
 
 const HOSTS = [
   { name: 'CP-1', address: '10.10.60.11' },
@@ -29,8 +28,7 @@ const kubeadm = (flags = '') => [
   { hosts: 'worker', run: 'bash join.sh' },
 ];
 
-const cache = mkdtempSync(join(tmpdir(), 'holdfast-downloads-'));
-const internet = await startSites(cache);
+const internet = await startSites();
 const before = await remains();
 
 afterEach(async () => {
@@ -38,10 +36,7 @@ afterEach(async () => {
   internet.isAway = false;
   expect(await remains()).toEqual(before);
 });
-afterAll(async () => {
-  await internet.close();
-  rmSync(cache, { recursive: true });
-});
+afterAll(() => internet.close());
 
 async function run(folder: string, topology: string, scenario = 'power-off-vip-holder') {
   const words = ['run', scenario, '--topology', topology, '--retries', '0', '--reports', folder];
@@ -61,6 +56,7 @@ function build(name: string, keys: object, files: Readonly<Record<string, string
 }
 
 test('kubeadm from packages survives a power cut, and builds again while the sites are away', async () => {
+  rmSync(cacheOf(internet), { recursive: true, force: true });
   const first = await run(keptFolder('installers/kubeadm'), labOf('kubeadm'));
   expect(first.exitCode, first.stdout).toBe(0);
   expect(first.screen).not.toContain('holdfast supplied');
@@ -134,7 +130,11 @@ test('commands that install no pod network fail with the reason of the nodes', a
 });
 
 test('commands get a pod network and a DNS if supply names them, and the report says so', async () => {
-  const keys = { provision: kubeadm('--skip-phases addon/coredns'), supply: ['pod-network', 'dns'] };
+  const keys = {
+    provision: [...kubeadm('--skip-phases addon/coredns'), 'curl -s https://get.tool.test/'],
+    supply: ['pod-network', 'dns'],
+  };
   const { screen } = await build('supplied', keys, {}, 'kill-apiserver');
   expect(screen).toContain('Not tested: your pod network and DNS (holdfast supplied its own)');
+  expect(screen).toContain('add this line to the topology: downloads: [get.tool.test]');
 });

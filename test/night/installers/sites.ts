@@ -39,14 +39,17 @@ async function publishK0s(internet: Internet, program: string): Promise<void> {
   await registry.push(`k0sproject/kube-proxy:${RELEASE}`, { layer: layer('kube-proxy') });
 }
 
+/** The machine's own cache must not get the stand-in's files. */
+export const cacheOf = ({ folder }: Internet): string => join(folder, 'downloads');
+
 /** Commands that start afterwards inherit the proxy, and a cache of their own. */
-export async function startSites(cacheFolder: string): Promise<Internet> {
+export async function startSites(): Promise<Internet> {
   const internet = await startInternetWithKubernetes();
   publishRole(internet);
   internet.publish('helm.cilium.io/index.yaml', 'apiVersion: v1\nentries: {}\n');
   internet.publish('github.com/flannel-io/flannel/releases/download/v0.27.3/kube-flannel.yml', '---\n');
   const k0s = programPath('k0s');
   if (k0s !== undefined) await publishK0s(internet, k0s);
-  Object.assign(process.env, internet.env, { HOLDFAST_DOWNLOAD_CACHE: cacheFolder });
+  Object.assign(process.env, internet.env, { HOLDFAST_DOWNLOAD_CACHE: cacheOf(internet) });
   return internet;
 }
