@@ -43,7 +43,7 @@ for pod; do
 done | awk '!seen[$0]++' | tail -n 8
 for unit in $(printf '%s\\n' $failing kubelet containerd crio ${DISTRIBUTION_UNITS.join(' ')} | awk '!seen[$0]++'); do
   journalctl --boot --since=-3min --lines 400 --output cat --quiet "_SYSTEMD_UNIT=$unit.service" |
-    grep -iE '^[EF][0-9]{4} |error|fatal|alert|emerg|panic' | show "$unit"
+    grep -iE '^[EF][0-9]{4} |error|fatal|alert|emerg|panic|Failed at step' | show "$unit"
 done`;
 
 /** Returns the lines with which a message quotes the logs of a host. */

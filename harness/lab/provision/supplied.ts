@@ -2,8 +2,8 @@
 import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import { suppliedPrograms } from '../../domain/topology/owners.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
-import { UsageError } from '../../util/errors.ts';
-import { runSteps, type RunStepsOptions, type StepDuration } from '../../util/steps.ts';
+import { explainError, HoldfastError, UsageError } from '../../util/errors.ts';
+import { runSteps, type RunStepsOptions, type StepDuration, StepError } from '../../util/steps.ts';
 import {
   type ClusterCreationContext,
   firstMaster,
@@ -71,7 +71,7 @@ export async function handOver(
   return { profile: { ...profile, kubelet: { ...profile.kubelet, cgroupDriver } } };
 }
 
-export function createSuppliedCluster(
+export async function createSuppliedCluster(
   context: ClusterCreationContext,
   options: RunStepsOptions,
 ): Promise<readonly StepDuration[]> {
@@ -80,5 +80,15 @@ export function createSuppliedCluster(
   const steps = clusterCreationSteps(context.topology)
     .filter(({ name }) => name !== left)
     .map((step) => ({ ...step, needs: step.needs.filter((name) => name !== left) }));
-  return runSteps(steps, context, options);
+  try {
+    return await runSteps(steps, context, options);
+  } catch (thrown) {
+    if (!(thrown instanceof StepError) || thrown.cause instanceof UsageError) throw thrown;
+    // A unit or a setting of the commands can keep kubelet or containerd from starting.
+    const reason = explainError(thrown);
+    const host = context.lab.hosts.find(({ name }) => reason.includes(` ${name}: `)) ?? firstMaster(context);
+    const logs = await quoteLogs(host, context.signal, ['kube-*', 'etcd-*']).catch(() => []);
+    const lines = ["holdfast's cluster does not start on the hosts that your commands left", ...logs];
+    throw new HoldfastError(lines.join('\n'), { cause: thrown });
+  }
 }
