@@ -25,7 +25,8 @@ program() {
   fact runs "$name"
 }
 
-is_changed() { [ -n "$started" ] && [ "$(stat -L -c %Y "$1")" -gt "$started" ]; }
+# systemd writes the files of its generators anew at each reload.
+is_changed() { [ -n "$started" ] && [ "${1#*/run/systemd/generator/}" = "$1" ] && [ "$(stat -L -c %Y "$1")" -gt "$started" ]; }
 
 # volatile PATH: reports a file that a reboot would delete. Subfolders of /run are ignored, because programs refill them at each start.
 volatile() {

@@ -165,11 +165,15 @@ export async function adoptCluster(
     const canLoad = runtime === 'containerd';
     await Promise.all([
       adoption.awaitReady(() => true),
-      canLoad && loadImages(context, users, Object.values(LOGAPI_IMAGES), archives),
+      canLoad && loadImages(context, users, [LOGAPI_IMAGES.v1], archives),
       labelNodesWithRole(context, 'node'),
       topology.supply?.includes('dns') && labelNodesWithRole(context, 'master'),
     ]);
-    if (hasWorkers && canLoad) await adoption.startWorkload();
+    if (hasWorkers && canLoad)
+      await Promise.all([
+        adoption.startWorkload(),
+        loadImages(context, workers, [LOGAPI_IMAGES.v2], archives),
+      ]);
     const dns = topology.dns === 'none' ? { hasAddedDns: false } : await adoption.checkDns(archives);
     const pods = await adoption.settle();
     const unready = unreadyPods(pods).flatMap(({ id }) => id ?? []);

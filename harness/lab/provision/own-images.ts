@@ -12,9 +12,12 @@ export type ImageArchives = (name: string) => Promise<Buffer>;
 const IMAGES_FOLDER = `${SHARED_FOLDER}/images`;
 const LIST_COMMAND = 'ctr --namespace k8s.io images ls -q';
 const IMPORT_MISSING_SCRIPT = `present=$(${LIST_COMMAND} 2> /dev/null) || exit 0
-for archive in ${IMAGES_FOLDER}/*; do
+[ $# != 0 ] || set -- ${IMAGES_FOLDER}/*
+for archive; do
   [ ! -e "$archive" ] || echo "$present" | grep -qxF "docker.io/holdfast/\${archive##*/}" || ${IMPORT_IMAGE_COMMAND} - < "$archive"
 done`;
+
+const pathOf = (name: string): string => `${IMAGES_FOLDER}/${name.replace(/.*\//, '')}`;
 
 /** Puts the archives into the shared folder, unless they are there. */
 export async function stageImages(
@@ -23,7 +26,7 @@ export async function stageImages(
   archives: ImageArchives,
 ): Promise<void> {
   for (const name of names) {
-    const path = `${IMAGES_FOLDER}/${name.replace(/.*\//, '')}`;
+    const path = pathOf(name);
     const { exitCode } = await host.run(['test', '-e', path], { acceptExitCodes: [0, 1] });
     if (exitCode !== 0) await host.upload(path, await archives(name));
   }
@@ -43,10 +46,20 @@ export async function loadImages(
   });
   if (!first) return;
   await stageImages(lab.host(first.name), names, archives);
-  await runOnEachHost(context, nodes, (host) => importMissingImages(host, signal));
+  await runOnEachHost(context, nodes, (host) => importMissingImages(host, signal, names));
 }
 
-/** Does nothing on a host without containerd. */
-export async function importMissingImages(host: Host, signal: AbortSignal): Promise<void> {
-  await host.run(['sh', '-ec', IMPORT_MISSING_SCRIPT], { signal, timeoutMs: 600_000 });
+/**
+ * Does nothing on a host without containerd.
+ * @param names by default, all staged images
+ */
+export async function importMissingImages(
+  host: Host,
+  signal: AbortSignal,
+  names: readonly string[] = [],
+): Promise<void> {
+  await host.run(['sh', '-ec', IMPORT_MISSING_SCRIPT, 'sh', ...names.map(pathOf)], {
+    signal,
+    timeoutMs: 600_000,
+  });
 }
