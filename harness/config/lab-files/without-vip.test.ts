@@ -145,7 +145,12 @@ describe('a balancer on the loopback of each node', () => {
     const after = (topology: DescribedTopology, hasLeftCluster: boolean) => () =>
       withSettingsOfUserFiles({
         ...topology,
-        provision: { folder: '', commands: [], digest: '', outcome: { hasLeftCluster, added: [], untested: [] } },
+        provision: {
+          folder: '',
+          commands: [],
+          digest: '',
+          outcome: { hasLeftCluster, added: [], untested: [] },
+        },
       });
     expect(after(waiting, true)).toThrow('your commands left no HAProxy or nginx');
     const single = HOSTS.replaceAll(/.*name: [bc].*\n/g, '');
