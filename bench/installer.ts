@@ -40,7 +40,8 @@ async function measureBuild(signal: AbortSignal): Promise<boolean> {
   const total = (provision?.totalMs ?? NaN) / 1000;
   const times = `${total.toFixed(0)} s; the commands ${commands.toFixed(0)} s, the boot ${boot.toFixed(0)} s`;
   const record = readFileSync(join(folder, 'reports/latest/hosts/downloads.jsonl'), 'utf8');
-  const isCached = !/(\.deb|\/blobs\/[\w:]+)","outcome":"downloaded"/.test(record);
+  // A redirect is requested again in each build.
+  const isCached = !/(\.deb|\/blobs\/[\w:]+)","outcome":"downloaded","status":200/.test(record);
   console.log(
     `${isCached ? 'cached' : 'first'} build: ${times}; ratio ${(total / (commands + boot)).toFixed(2)}`,
   );
@@ -49,7 +50,7 @@ async function measureBuild(signal: AbortSignal): Promise<boolean> {
 
 /** The gateway has a process on this machine and one in the lab. */
 function gatewayProcesses(): readonly string[] {
-  const pattern = '^(holdfast-gateway|node /etc/holdfast/gateway/)';
+  const pattern = '^(holdfast-gateway|node .*/etc/holdfast/gateway/)';
   return execFileSync('pgrep', ['--full', pattern], { encoding: 'utf8' }).trim().split('\n');
 }
 

@@ -26,7 +26,7 @@ export interface RelayOptions extends Omit<DownloadRules, 'redirects'> {
 
 const MAX_GIT_REQUEST_BYTES = 16 * 2 ** 20;
 /** These programs look for files that a site need not have, and fail by themselves if they needed one. */
-const PROBING_CLIENT_PATTERN = /APT-|libdnf|containerd|containers\/|^pip\/|^git\/|ansible-galaxy/;
+const PROBING_CLIENT_PATTERN = /APT-|libdnf|containerd|containers\/|^pip\/|ansible-galaxy/;
 
 async function readGitRequest(request: Request): Promise<Buffer> {
   const chunks: Buffer[] = [];

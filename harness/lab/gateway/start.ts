@@ -6,6 +6,7 @@ import { requireDescribedTopology } from '../../domain/topology/topology.ts';
 import type { Provider } from '../../hosts/provider.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
+import { RELAY_NODE_FLAGS } from '../../util/processes/node-flags.ts';
 import { startDetachedProcess } from '../../util/processes/own-process.ts';
 import { waitFor } from '../../util/wait.ts';
 import { makeLabFolder } from '../providers/lab-folder.ts';
@@ -79,7 +80,7 @@ export async function ensureGateway(
   const order: GatewayOrder = {
     descriptor,
     variables,
-    argv: ['node', INSIDE_PROGRAM_PATH, JSON.stringify(settings)],
+    argv: ['node', ...RELAY_NODE_FLAGS, INSIDE_PROGRAM_PATH, JSON.stringify(settings)],
   };
   await startDetachedProcess('gateway', order);
   return waitFor('the gateway of the lab', { timeoutMs: 60_000, intervalMs: 50, signal }, async () => {

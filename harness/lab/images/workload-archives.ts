@@ -11,10 +11,32 @@ const CATALOGUE_NAMES: Readonly<Record<string, string>> = {
   [HAPROXY_IMAGE]: 'haproxy',
 };
 
-/** @param name the image's name in pod specs */
-export async function podImageArchive(options: EnsureImagesOptions, name: string): Promise<Buffer> {
-  const [tag = ''] = await ensureImagesByName(options, [CATALOGUE_NAMES[name] ?? name]);
-  return saveImageAs(options.docker, tag, name);
+type DockerWithExport = Docker & {
+  /** The types of dockerode lack this method. */
+  getImages(options: { readonly names: readonly string[] }): Promise<NodeJS.ReadableStream>;
+};
+
+/**
+ * Returns one archive, in which a layer that the images share is stored once.
+ * @param names the images' names in pod specs
+ */
+export async function podImageArchive(
+  options: EnsureImagesOptions,
+  ...names: readonly string[]
+): Promise<Buffer> {
+  const docker = options.docker as DockerWithExport;
+  // An archive records the names that it was saved under.
+  for (const name of names) {
+    const [image = ''] = await ensureImagesByName(options, [CATALOGUE_NAMES[name] ?? name]);
+    const [repo = '', tag = ''] = name.split(':');
+    await docker.getImage(image).tag({ repo, tag });
+  }
+  try {
+    return await buffer(await docker.getImages({ names }));
+  } finally {
+    // This removes only the temporary tags, not the images.
+    await Promise.all(names.map((name) => docker.getImage(name).remove()));
+  }
 }
 
 /** @returns one archive for each version of logapi, keyed by the image's name in pod specs */
@@ -24,17 +46,4 @@ export async function logapiImageArchives(
   const archives = new Map<string, Buffer>();
   for (const name of Object.values(LOGAPI_IMAGES)) archives.set(name, await podImageArchive(options, name));
   return archives;
-}
-
-/** Saves the image under `name`. The image is tagged with that name first, because an archive records the name that it was saved under. */
-async function saveImageAs(docker: Docker, tag: string, name: string): Promise<Buffer> {
-  const [repo = '', version = ''] = name.split(':');
-  await docker.getImage(tag).tag({ repo, tag: version });
-  const image = docker.getImage(name);
-  try {
-    return await buffer(await image.get());
-  } finally {
-    // This removes only the temporary tag, not the image.
-    await image.remove();
-  }
 }

@@ -10,11 +10,12 @@ import type { KubeClient } from '../../kube/client.ts';
 import { asError, briefErrorReason } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 import { formatNameList } from '../../util/text.ts';
-import { type ClusterCreationContext, firstMaster } from '../build/context.ts';
+import { type ClusterCreationContext, firstMaster, type LabStepContext } from '../build/context.ts';
 import { labelNodesWithRole } from '../build/steps/control-plane.ts';
 import { deployDns, lookUpFromPod } from '../build/steps/dns.ts';
 import { deployWorkload, verifyWorkload } from '../build/steps/services.ts';
 import { KUBE_DNS_IMAGE, LOGAPI_IMAGES } from '../images/index.ts';
+import type { Layout } from './discover.ts';
 import { type ImageArchives, loadImages } from './own-images.ts';
 import {
   awaitOrExplain,
@@ -144,6 +145,16 @@ class Adoption {
   }
 }
 
+export async function loadTestImages(
+  context: LabStepContext,
+  { topology, runtime }: Layout,
+  archives: ImageArchives,
+): Promise<void> {
+  // The provisioner of an application's volumes runs the same image on every node.
+  const users = topology.application ? kubernetesNodeHosts(topology) : hostsWithRole(topology, 'node');
+  if (runtime === 'containerd') await loadImages(context, users, Object.values(LOGAPI_IMAGES), archives);
+}
+
 /**
  * @param runtime the container runtime of the nodes
  * @throws UsageError if the nodes, the Services or the DNS of the cluster do not work
@@ -158,22 +169,14 @@ export async function adoptCluster(
   const { client } = await connectToApiserver(master, await surveyHost(master), lab.observer);
   try {
     const adoption = new Adoption(context, client);
-    const workers = hostsWithRole(topology, 'node');
-    const hasWorkers = workers.length > 0;
-    // The provisioner of an application's volumes runs the same image on every node.
-    const users = topology.application ? kubernetesNodeHosts(topology) : workers;
+    const hasWorkers = hostsWithRole(topology, 'node').length > 0;
     const canLoad = runtime === 'containerd';
     await Promise.all([
       adoption.awaitReady(() => true),
-      canLoad && loadImages(context, users, [LOGAPI_IMAGES.v1], archives),
       labelNodesWithRole(context, 'node'),
       topology.supply?.includes('dns') && labelNodesWithRole(context, 'master'),
     ]);
-    if (hasWorkers && canLoad)
-      await Promise.all([
-        adoption.startWorkload(),
-        loadImages(context, workers, [LOGAPI_IMAGES.v2], archives),
-      ]);
+    if (hasWorkers && canLoad) await adoption.startWorkload();
     const dns = topology.dns === 'none' ? { hasAddedDns: false } : await adoption.checkDns(archives);
     const pods = await adoption.settle();
     const unready = unreadyPods(pods).flatMap(({ id }) => id ?? []);

@@ -5,10 +5,10 @@ import { SHARED_FOLDER } from '../../hosts/provider.ts';
 import { filterAsync } from '../../util/filter-async.ts';
 import { IMPORT_IMAGE_COMMAND, type LabStepContext, runOnEachHost } from '../build/context.ts';
 
-/** Returns the archive of an image, by its name in pod specs. */
-export type ImageArchives = (name: string) => Promise<Buffer>;
+/** Returns one archive of images, by their names in pod specs. */
+export type ImageArchives = (names: readonly string[]) => Promise<Buffer>;
 
-/** The archives stay here for the hosts that a drill replaces. Each has the name of its image, without the repository. */
+/** The archives stay here for the hosts that a drill replaces. Each has the name of its last image, without the repository. */
 const IMAGES_FOLDER = `${SHARED_FOLDER}/images`;
 const LIST_COMMAND = 'ctr --namespace k8s.io images ls -q';
 const IMPORT_MISSING_SCRIPT = `present=$(${LIST_COMMAND} 2> /dev/null) || exit 0
@@ -17,19 +17,16 @@ for archive; do
   [ ! -e "$archive" ] || echo "$present" | grep -qxF "docker.io/holdfast/\${archive##*/}" || ${IMPORT_IMAGE_COMMAND} - < "$archive"
 done`;
 
-const pathOf = (name: string): string => `${IMAGES_FOLDER}/${name.replace(/.*\//, '')}`;
+const pathOf = (names: readonly string[]): string => `${IMAGES_FOLDER}/${names.join().replace(/.*\//, '')}`;
 
-/** Puts the archives into the shared folder, unless they are there. */
+/** Puts the archive of these images into the shared folder, unless it is there. */
 export async function stageImages(
   host: Host,
   names: readonly string[],
   archives: ImageArchives,
 ): Promise<void> {
-  for (const name of names) {
-    const path = pathOf(name);
-    const { exitCode } = await host.run(['test', '-e', path], { acceptExitCodes: [0, 1] });
-    if (exitCode !== 0) await host.upload(path, await archives(name));
-  }
+  const { exitCode } = await host.run(['test', '-e', pathOf(names)], { acceptExitCodes: [0, 1] });
+  if (exitCode !== 0) await host.upload(pathOf(names), await archives(names));
 }
 
 /** @param nodes those on which the pods may run */
@@ -56,9 +53,9 @@ export async function loadImages(
 export async function importMissingImages(
   host: Host,
   signal: AbortSignal,
-  names: readonly string[] = [],
+  names?: readonly string[],
 ): Promise<void> {
-  await host.run(['sh', '-ec', IMPORT_MISSING_SCRIPT, 'sh', ...names.map(pathOf)], {
+  await host.run(['sh', '-ec', IMPORT_MISSING_SCRIPT, 'sh', ...(names ? [pathOf(names)] : [])], {
     signal,
     timeoutMs: 600_000,
   });

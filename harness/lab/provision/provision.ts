@@ -25,7 +25,7 @@ import { checkUserFiles } from '../build/user-files/rejections.ts';
 import { describeMissedDownloads, readDownloads, saveDownloads } from '../gateway/record.ts';
 import { ensureGateway } from '../gateway/start.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
-import { adoptCluster, type Adopted } from './adopt.ts';
+import { adoptCluster, type Adopted, loadTestImages } from './adopt.ts';
 import { withAdvice } from './advice.ts';
 import { nameOfCommand, runCommand } from './commands.ts';
 import { discoverLayout, type Layout } from './discover.ts';
@@ -64,10 +64,10 @@ class Provisioning {
       this.#prepare(context),
     );
     // After a failure, the control machine is removed with the lab.
-    const images = this.context.topology.os === undefined ? [] : Object.values(LOGAPI_IMAGES);
+    const isBlank = this.context.topology.os !== undefined;
     await Promise.all([
       machine.whileHostsMayReboot(() => this.#runCommands(machine.host)),
-      stageImages(machine.host, images, this.#options.archives),
+      isBlank && stageImages(machine.host, Object.values(LOGAPI_IMAGES), this.#options.archives),
     ]);
     const [layout] = await Promise.all([
       this.#step('hosts surveyed', HOUR_MS, async (context) => {
@@ -166,7 +166,7 @@ class Provisioning {
       const { podNetwork } = added.length > 0 ? before.topology : read;
       await this.#redescribe({ ...read, podNetwork, cluster: { ...read.cluster, distribution } });
     };
-    await describe(first);
+    await Promise.all([describe(first), loadTestImages(before, first, this.#options.archives)]);
     const adopt = async (): Promise<Adopted> => {
       await Promise.all([linkKubeconfigs(now()), copyUserImages(now())]);
       await installUserPodNetwork(now());

@@ -27,7 +27,7 @@ type Attempt<T> = () => Promise<{ readonly done: T } | { readonly unready: reado
 
 /** A cluster gets this long after its last sign of progress, such as a download or another pod that is ready. */
 const PATIENCE_MS = 90_000;
-const POLL_INTERVAL_MS = 500;
+const POLL_INTERVAL_MS = 200;
 const MAX_NAMED = 4;
 const MAX_LINE_LENGTH = 400;
 

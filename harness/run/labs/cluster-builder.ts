@@ -102,8 +102,8 @@ export async function chooseClusterBuildMethod(
       await pullImagesOfStaticPods(options);
       const userPods = await readUserPods(options.topology, () => ensureEngine(options));
       const { provision } = options.topology;
-      const archives = async (image: string): Promise<Buffer> =>
-        podImageArchive(await helperImageBuildOptions(options.progress, options.signal), image);
+      const archives = async (images: readonly string[]): Promise<Buffer> =>
+        podImageArchive(await helperImageBuildOptions(options.progress, options.signal), ...images);
       if (provision)
         return makeProvisionedCluster(provision, {
           ...options,

@@ -2,16 +2,21 @@
 import { type ChildProcess, fork, type StdioOptions } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { withTimeout } from '../wait.ts';
-import { LIGHT_NODE_FLAGS } from './node-flags.ts';
+import { LIGHT_NODE_FLAGS, RELAY_NODE_FLAGS } from './node-flags.ts';
 
 const CHILD_LAUNCHER_PATH = fileURLToPath(new URL('../../../bin/program.mjs', import.meta.url));
+/** The first two judge journals, which is no light work. */
+const FLAGS_OF_PROGRAMS: Readonly<Record<string, readonly string[]>> = {
+  part: [],
+  handle: [],
+  gateway: RELAY_NODE_FLAGS,
+};
 
 export function forkHoldfastProcess(
   program: 'recorder' | 'scenarios' | 'part' | 'proxy' | 'gateway' | 'handle' | 'relays',
   stdio: StdioOptions,
 ): ChildProcess {
-  // These two judge journals, which is no light work.
-  const execArgv = program === 'part' || program === 'handle' ? [] : [...LIGHT_NODE_FLAGS];
+  const execArgv = [...(FLAGS_OF_PROGRAMS[program] ?? LIGHT_NODE_FLAGS)];
   // The child gets its own process group, so that Ctrl-C reaches only the parent, which then decides how to stop the child.
   return fork(CHILD_LAUNCHER_PATH, [program], { detached: true, execArgv, stdio });
 }

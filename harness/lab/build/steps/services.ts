@@ -22,8 +22,10 @@ export async function deployWorkload(context: ClusterCreationContext): Promise<v
 /** Waits until all pods are available and logapi answers on the NodePort of each node. */
 export async function verifyWorkload(context: ClusterCreationContext): Promise<void> {
   const rollout = ['rollout', 'status'];
-  await kubectl(context, [...rollout, '--timeout=100s', 'deployment/logapi']);
-  await kubectl(context, [...rollout, '--timeout=60s', '--namespace=holdfast', 'daemonset/holdfast-client']);
+  await Promise.all([
+    kubectl(context, [...rollout, '--timeout=100s', 'deployment/logapi']),
+    kubectl(context, [...rollout, '--timeout=100s', '--namespace=holdfast', 'daemonset/holdfast-client']),
+  ]);
   await runOnEachHost(context, hostsWithRole(context.topology, 'node'), (_, { name, address }) =>
     awaitHttpResponse(context, `logapi on ${name}`, {
       url: `http://${address}:${LOGAPI_NODE_PORT}/api/log/greeting`,
