@@ -45,6 +45,8 @@ async function measureBuild(signal: AbortSignal): Promise<boolean> {
   console.log(
     `${isCached ? 'cached' : 'first'} build: ${times}; ratio ${(total / (commands + boot)).toFixed(2)}`,
   );
+  for (const { name, ms } of provision?.steps ?? [])
+    if (!/provision\[|: host /.test(name)) console.log(`  ${name}: ${(ms / 1000).toFixed(1)} s`);
   return isCached;
 }
 
