@@ -51,7 +51,9 @@ runs:
         ARGUMENTS: ${{ inputs.lint }} ${{ inputs.watch == '' && inputs.arguments || '' }}
       run: |
         echo "report=holdfast-reports" >> "$GITHUB_OUTPUT"
-        readarray -t arguments < <(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
+        # Understands quotes, refuses one that is not closed, and runs nothing that the inputs contain.
+        xargs true <<< "$ARGUMENTS" > /dev/null || exit 3
+        readarray -d '' -t arguments < <(xargs --no-run-if-empty printf '%s\0' <<< "$ARGUMENTS")
         node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" lint --junit holdfast-reports/lint.xml "${arguments[@]}"
     - id: watch
       if: ${{ inputs.watch != '' }}
@@ -61,7 +63,9 @@ runs:
         ARGUMENTS: ${{ inputs.arguments }}
       run: |
         echo "report=holdfast-reports/latest" >> "$GITHUB_OUTPUT"
-        readarray -t arguments < <(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
+        # Understands quotes, refuses one that is not closed, and runs nothing that the inputs contain.
+        xargs true <<< "$ARGUMENTS" > /dev/null || exit 3
+        readarray -d '' -t arguments < <(xargs --no-run-if-empty printf '%s\0' <<< "$ARGUMENTS")
         node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" watch --reports holdfast-reports "${arguments[@]}" -- bash -eo pipefail -c "$COMMANDS"
     - id: prepare
       if: ${{ inputs.watch == '' && inputs.lint == '' }}
@@ -75,7 +79,7 @@ runs:
         # The release may come from the user's files, or be "latest". So this is only the beginning of the cache key, and the tags of the
         # images complete it after the run. Shards share their images.
         job=$(sed -E 's/--shard[ =][^ ]+//' <<< "$ARGUMENTS" | sha256sum)
-        echo "images=holdfast-images/$KUBERNETES/${job:0:8}/" >> "$GITHUB_OUTPUT"
+        echo "images=holdfast-images/${KUBERNETES//[^A-Za-z0-9.]/-}/${job:0:8}/" >> "$GITHUB_OUTPUT"
         echo "downloads=holdfast-downloads/${job:0:8}/" >> "$GITHUB_OUTPUT"
     - uses: actions/cache/restore@v4
       id: downloads
@@ -113,9 +117,9 @@ runs:
         # If this run ends before it has a report, that of an earlier run must not be taken for it.
         rm -f holdfast-reports/latest
         echo "report=holdfast-reports/latest" >> "$GITHUB_OUTPUT"
-        # Understands quotes, but runs nothing that the inputs contain.
-        words=$(xargs --no-run-if-empty printf '%s\n' <<< "$ARGUMENTS")
-        readarray -t arguments <<< "$words"
+        # Understands quotes, refuses one that is not closed, and runs nothing that the inputs contain.
+        xargs true <<< "$ARGUMENTS" > /dev/null || exit 3
+        readarray -d '' -t arguments < <(xargs --no-run-if-empty printf '%s\0' <<< "$ARGUMENTS")
         # The variables go through a pipe: sudo-rs keeps only those that are named, and sudo would log their values.
         restore='while IFS= read -r -d "" one; do [[ $one =~ ^(PATH|USER|LOGNAME)= ]] || export "$one" 2> /dev/null; done; exec "$@"'
         env -0 | sudo bash -c "$restore" bash "$(command -v node)" "$GITHUB_ACTION_PATH/bin/holdfast.mjs" run --reports holdfast-reports "${arguments[@]}"

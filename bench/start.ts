@@ -29,7 +29,7 @@ async function secondsOfStart(checkout: string, signal: AbortSignal): Promise<nu
     await holdfast(checkout, words, { signal, env, onLine: console.error, acceptExitCodes: [0, 2] });
     return (performance.now() - startedMs) / 1000;
   } finally {
-    await holdfast(checkout, ['down', '--force'], { env }).finally(() => stopDockerd(engine));
+    await holdfast(checkout, ['down', '--all', '--force'], { env }).finally(() => stopDockerd(engine));
   }
 }
 

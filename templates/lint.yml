@@ -16,8 +16,17 @@ spec:
 holdfast-lint:
   stage: $[[ inputs.stage ]]
   image: $[[ inputs.image ]]
+  variables:
+    ARGUMENTS: '$[[ inputs.arguments ]]'
   script:
-    - npx --yes --package "$[[ inputs.package ]]" holdfast lint --junit holdfast-reports/lint.xml $[[ inputs.arguments ]]
+    # Understands quotes, and runs nothing that the inputs contain.
+    - |
+      words=$(printf '%s\n' "$ARGUMENTS" | xargs -r printf '%s\n') || exit 3
+      set --
+      while IFS= read -r word; do [ -z "$word" ] || set -- "$@" "$word"; done << END
+      $words
+      END
+    - npx --yes --package "$[[ inputs.package ]]" holdfast lint --junit holdfast-reports/lint.xml "$@"
   artifacts:
     when: always
     expire_in: 30 days

@@ -34,6 +34,7 @@ spec:
   variables:
     HOLDFAST_KUBERNETES: $[[ inputs.kubernetes ]]
     HOLDFAST_REPORTS: holdfast-reports
+    ARGUMENTS: '$[[ inputs.scenarios ]] $[[ inputs.arguments ]]'
     # GitLab caches only what is in the project's folder.
     HOLDFAST_DOWNLOAD_CACHE: .holdfast-downloads
   cache:
@@ -43,10 +44,17 @@ spec:
     - case ${DOCKER_HOST:-} in tcp://docker:*) unset DOCKER_HOST DOCKER_TLS_VERIFY DOCKER_CERT_PATH ;; esac
     # If this run ends before it has a report, that of an earlier run must not be taken for it.
     - rm -f holdfast-reports/latest
+    # Understands quotes, and runs nothing that the inputs contain.
+    - |
+      words=$(printf '%s\n' "$ARGUMENTS" | xargs -r printf '%s\n') || exit 3
+      set --
+      while IFS= read -r word; do [ -z "$word" ] || set -- "$@" "$word"; done << END
+      $words
+      END
     # The trend is checked even if a scenario failed, and either of the two fails the job.
     - |
       verdict=0
-      npx --yes --package "$[[ inputs.package ]]" holdfast run $[[ inputs.scenarios ]] $[[ inputs.arguments ]] || verdict=$?
+      npx --yes --package "$[[ inputs.package ]]" holdfast run "$@" || verdict=$?
       [ "$[[ inputs.gate ]]" = false ] || npx --yes --package "$[[ inputs.package ]]" holdfast trend --gate || verdict=1
       exit $verdict
   after_script:

@@ -23,8 +23,16 @@ holdfast-watch:
   variables:
     HOLDFAST_REPORTS: holdfast-reports
     COMMANDS: { value: '$[[ inputs.commands ]]', expand: false }
+    ARGUMENTS: '$[[ inputs.arguments ]]'
   script:
-    - npx --yes --package "$[[ inputs.package ]]" holdfast watch $[[ inputs.arguments ]] -- sh -ec "$COMMANDS"
+    # Understands quotes, and runs nothing that the inputs contain.
+    - |
+      words=$(printf '%s\n' "$ARGUMENTS" | xargs -r printf '%s\n') || exit 3
+      set --
+      while IFS= read -r word; do [ -z "$word" ] || set -- "$@" "$word"; done << END
+      $words
+      END
+    - npx --yes --package "$[[ inputs.package ]]" holdfast watch "$@" -- sh -ec "$COMMANDS"
   artifacts:
     when: always
     expire_in: 30 days

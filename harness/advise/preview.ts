@@ -45,6 +45,8 @@ export interface RunPreview {
   readonly load?: string;
   /** Descriptions of the limits that apply to every scenario. */
   readonly limits: readonly string[];
+  /** The path of the settings file that applies. */
+  readonly settings?: string;
   /** How clients reach the API, if the design has no VIP. */
   readonly endpoint?: string | undefined;
   /** One sentence for each way in which a new lab would depart from the user's files. */
@@ -157,6 +159,7 @@ async function buildRunPreview(
     ),
     ...(load !== undefined && { load: describeLoad(load) }),
     limits,
+    ...(request.settingsOfRun && { settings: request.settingsOfRun.file }),
     duration,
     endpoint: describeEndpointWithoutVip(topology),
     ...(!on.testbed && overrides.length > 0 && { overrides }),

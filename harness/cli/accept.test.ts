@@ -12,6 +12,7 @@ import type { JournalEvent, RunStarted } from '../record/events.ts';
 import { createAcceptor } from '../run/options/acceptor.ts';
 import { replaceSettingsKey } from '../run/options/settings-edit.ts';
 import { loadSettings } from '../run/options/settings-file.ts';
+import { withSettings } from '../run/options/with-settings.ts';
 import * as runner from '../run/run.ts';
 import { defineCommand as judge } from './commands/judge.ts';
 import { defineCommand as lint } from './commands/lint.ts';
@@ -71,7 +72,8 @@ function journalOf({ findings, notChecked = [], limits }: Lab, lint: RunStarted[
 }
 
 function runOn(lab: Lab, ...flags: readonly string[]): Promise<unknown> {
-  vi.spyOn(runner, 'runScenarios').mockImplementation(({ acceptFindings = [] }) => {
+  vi.spyOn(runner, 'runScenarios').mockImplementation((request = {}) => {
+    const { acceptFindings = [] } = withSettings(request, loadSettings());
     const report = reportOf(journalOf(lab, { accept: acceptFindings }));
     return Promise.resolve({ folder: '.', report, result: report.result });
   });

@@ -2,11 +2,12 @@
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { findSettingsFile } from '../config/settings-path.ts';
+import { findSettingsFile } from '../config/project.ts';
 import { type PodsRecord, readPodsRecords } from '../run/pods/records.ts';
 import { referencedVariables } from '../util/environment.ts';
 import { UsageError } from '../util/errors.ts';
 import { runInterruptibly } from '../util/processes/interruptible.ts';
+import { createNotePrinter } from './terminal/outputs.ts';
 
 interface ForwardedCommandFlags {
   readonly cluster?: string;
@@ -38,8 +39,8 @@ async function forwardCommandToPod(record: PodsRecord, command: Command): Promis
   const { settings, reports, ui } = command.opts<ForwardedCommandFlags>();
   if (ui) throw new UsageError(`--ui is not available: holdfast runs in a pod on ${record.cluster}`);
   const { runInPod } = await import('../run/pods/command-in-pod.ts');
-  const named =
-    command.name() === 'run' ? [...command.args, settings ?? findSettingsFile() ?? []].flat() : [];
+  const found = command.name() === 'run' && settings === undefined ? findSettingsFile() : undefined;
+  const named = command.name() === 'run' ? [...command.args, settings ?? found ?? []].flat() : [];
   const paths = named.filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
   const files = Object.fromEntries(paths.map((path) => [resolve(path), readFileSync(path)]));
   const referenced = variablesInYamlFiles(paths);
@@ -48,12 +49,16 @@ async function forwardCommandToPod(record: PodsRecord, command: Command): Promis
   const variables = Object.entries(process.env).flatMap(([name, value = '']) =>
     isWanted(name) ? [[name, value] as const] : [],
   );
-  const progress = { note: (text: string) => process.stderr.write(`${text}\n`) };
+  const progress = { note: createNotePrinter(false) };
   const work = (signal: AbortSignal): Promise<number> =>
     runInPod(record, {
       words: process.argv.slice(2),
       files,
-      variables: Object.fromEntries(variables),
+      // The pod has no repository in which it could search for the file.
+      variables: {
+        ...Object.fromEntries(variables),
+        ...(found !== undefined && { HOLDFAST_SETTINGS: found }),
+      },
       reports: reports && resolve(reports),
       signal,
       ...TERMINAL_WRITERS,

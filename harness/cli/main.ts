@@ -2,13 +2,21 @@
 import { inspect } from 'node:util';
 import { type Command, CommanderError } from 'commander';
 import { stripControlCharacters } from '../util/escape.ts';
-import { EXIT_CODES, type ExitCode, explainError, HoldfastError, UsageError } from '../util/errors.ts';
+import {
+  EXIT_CODES,
+  type ExitCode,
+  explainError,
+  HoldfastError,
+  UsageError,
+  withFullDiskFirst,
+} from '../util/errors.ts';
 import { makeProgram } from './program.ts';
 import { resolveDocPaths } from './terminal/manual.ts';
 import { waitUntilFlushed, tolerateClosedPipe } from './terminal/streams.ts';
 
 /** Prints the error and returns its exit code (docs/cli.md). */
-function reportFatalError(thrown: unknown): ExitCode {
+function reportFatalError(given: unknown): ExitCode {
+  const thrown = withFullDiskFirst(given);
   // commander has already printed the error message.
   if (thrown instanceof CommanderError) return thrown.exitCode === 0 ? EXIT_CODES.pass : EXIT_CODES.usage;
   const known = holdfastErrorsInChain(thrown);

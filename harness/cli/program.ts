@@ -1,5 +1,6 @@
 // Builds the commander program: commands, top-level help and error output. Never ends the process.
 import type { Command } from 'commander';
+import { stripControlCharacters } from '../util/escape.ts';
 import { PACKAGE_JSON } from '../util/version.ts';
 import { addCommonFlags, CommandWithEnvDefaults } from './flags/common-flags.ts';
 import { configureHelpGroups } from './flags/help-groups.ts';
@@ -133,7 +134,7 @@ export async function makeProgram(argv: readonly string[]): Promise<Command> {
     .exitOverride()
     .configureOutput({
       writeOut: (text) => void process.stdout.write(resolveDocPaths(text)),
-      outputError: (text, write) => write(text.replace(/^error: /, '')),
+      outputError: (text, write) => write(stripControlCharacters(text.replace(/^error: /, ''))),
     })
 
     .showHelpAfterError('Run with --help for usage');

@@ -2,6 +2,8 @@
 import type { TopologyProblem } from '../domain/topology/rules.ts';
 
 export const FILL_IN = 'FILL_IN';
+/** Stands in a copy of a cluster's file for a line that may hold a secret. */
+export const WITHHELD_LINE = `# ${FILL_IN}: copy this line from the cluster without its secrets, or delete it`;
 
 /** Returns a problem for each marker, because the schema alone would accept one as a command or as the name of an interface. */
 export function findOpenValues(

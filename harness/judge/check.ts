@@ -33,6 +33,8 @@ export interface Check {
   readonly limit: string;
   /** The subject of the check's violations, unless the judgement lists them with their own subjects. Defaults to `other`. */
   readonly subject?: ViolationSubject;
+  /** Set if failed samples can fail the check, so that missing ones leave it open. */
+  readonly judgesSamples?: true;
   /** Features that the cluster must have, or else the check is skipped. */
   readonly needs?: readonly ClusterRequirement[];
   /** @returns undefined if the record cannot answer the question; the check is then left out */

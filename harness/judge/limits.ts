@@ -107,3 +107,12 @@ export function outageLimitMs(limits: readonly UserLimit[], series: NamedSeries)
   const own = limits.filter(({ subject, kind }) => kind === 'outage' && limitAppliesTo(subject, series));
   return own.length === 0 ? undefined : Math.min(...own.map(({ value }) => value));
 }
+
+/** The checks of a watch that has limits. */
+export const WATCH_CHECKS: readonly string[] = ['enough-samples', 'limits-kept', 'outages-ended'];
+
+/** A watch has no scenarios, and only a drill may lose data. */
+export function appliesToWatch(limit: string): boolean {
+  const { scenarios, kind } = parseLimit(limit);
+  return scenarios === undefined && kind !== 'loss';
+}

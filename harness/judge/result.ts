@@ -193,6 +193,11 @@ export const runResultSchema = readonlyObject({
       .optional()
       .describe('version of the rules by which the run was judged; absent in older results'),
     topology: z.string(),
+    topologyFile: z.string().optional().describe('path of the topology; absent for a built-in one'),
+    settings: z
+      .string()
+      .optional()
+      .describe('path of the settings file that was applied; absent without one'),
     profile: z.string(),
     profileReason: z
       .string()

@@ -33,6 +33,9 @@ export interface RunStarted {
   /** The commit that the CI job tests. Absent outside CI. */
   readonly commit?: string | undefined;
   readonly topology: Description;
+  /** The path of the topology, from the folder in which the run began. Absent for a built-in topology. */
+  readonly topologyFile?: string | undefined;
+  readonly settings?: SettingsOfRun | undefined;
   readonly profile: string;
   /** Why holdfast chose this profile; absent if the user did. */
   readonly profileReason?: string;
@@ -47,6 +50,12 @@ export interface RunStarted {
   readonly accept?: readonly AcceptedWeakness[];
   /** Set if the findings of lint count towards the verdict, as they do on a lab with the user's files. */
   readonly lint?: { readonly accept: readonly AcceptedFinding[] };
+}
+
+export interface SettingsOfRun {
+  readonly file: string;
+  /** The limits that each scenario got from that file. */
+  readonly limits: readonly string[];
 }
 
 /** One of several parts of a run. `current` counts from 1. */

@@ -1,5 +1,6 @@
 // Keeps secrets out of journals, and thus out of every report. Only the stored record of a cluster keeps the user's commands and passwords.
 import type { Description } from '../domain/description.ts';
+import { keepPassedSecret } from '../util/passed-secrets.ts';
 import { createSecretMasker } from '../util/secrets.ts';
 
 const MASKED_PLACEHOLDER = '(not told)';
@@ -21,6 +22,7 @@ const FREE_TEXT_PATTERN = /[\s=]|:\/\/|^exec:/;
 
 /** Returns a replacer for JSON.stringify that masks secrets. */
 export function secretMaskingReplacer(cluster?: Description): (key: string, value: unknown) => unknown {
+  if (cluster?.provision) keepPassedSecret(cluster.provision, cluster.hosts);
   const reached = cluster ? [...cluster.hosts, cluster.observer] : [];
   const withoutSecrets = createSecretMasker(reached.flatMap(({ ssh }) => ssh?.passwordFrom ?? []));
   const commands = cluster ? userCommandsOf(cluster).map(quotedCommandPattern) : [];

@@ -2,7 +2,7 @@
 import { closeSync, existsSync, fstatSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Description } from '../domain/description.ts';
-import { asError, HoldfastError, UsageError } from '../util/errors.ts';
+import { asError, FullDiskError, HoldfastError, UsageError, withFullDiskFirst } from '../util/errors.ts';
 import {
   JOURNAL_VERSION,
   type JournalEvent,
@@ -40,15 +40,25 @@ export function openJournal(path: string, cluster?: Description): Journal {
       if (event.type === 'run.started') mask = secretMaskingReplacer(event.topology);
       if (event.type === 'lab.ready') mask = secretMaskingReplacer(event.descriptor.topology);
       const line = Buffer.from(`${JSON.stringify(event, mask)}\n`);
-      const written = withErrorContext(`cannot write to the journal ${path}`, () => writeSync(file, line));
+      const written = withErrorContext(`cannot write to the journal ${path}`, () => writeOrZero(file, line));
       // The rest cannot be written separately, because another process may write its own event in between.
-      if (written < line.length) throw new HoldfastError(`the journal ${path} took only half an event`);
+      if (written < line.length) throw new FullDiskError(path);
     },
     close() {
       if (open) closeSync(file);
       open = false;
     },
   };
+}
+
+/** Returns how many bytes the disk had room for. */
+function writeOrZero(file: number, line: Buffer): number {
+  try {
+    return writeSync(file, line);
+  } catch (thrown) {
+    if (withFullDiskFirst(thrown) instanceof FullDiskError) return 0;
+    throw thrown;
+  }
 }
 
 /** Ends a line that a killed writer left incomplete, so that the next event starts on its own line. */

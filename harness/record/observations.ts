@@ -52,9 +52,9 @@ export interface ProbeDefinition {
   /**
    * What a sample does instead of a plain GET. append: adds a numbered record to the ledger; watch: waits until a watch delivers a
    * record that was written after the sample started; follow: waits until a watch is open and its connection answers;
-   * new-pod: creates a pod and waits until it runs.
+   * new-pod: creates a pod and waits until it runs; dry-run: sends a write that stores nothing.
    */
-  readonly task?: 'append' | 'watch' | 'follow' | 'new-pod';
+  readonly task?: 'append' | 'watch' | 'follow' | 'new-pod' | 'dry-run';
   /** Set if the series reads from the apiserver's cache, which does not need etcd. */
   readonly cached?: true;
   /** The expected HTTP status, or a text that the body must contain. By default, any 2xx status is a success. */
@@ -216,6 +216,8 @@ export interface ProbesStopped {
   readonly atMs: number;
   /** The prober's host; absent for the observer. */
   readonly from?: string;
+  /** The first series of the prober, because a worker can have two probers. Absent if all probers of the host have stopped. */
+  readonly probe?: string | undefined;
   /** True if holdfast stopped the probes, and false if they ended by themselves. */
   readonly ordered: boolean;
   readonly reason: string;

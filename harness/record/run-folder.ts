@@ -1,6 +1,6 @@
 // The folder of a run: its id, its journal, and the link `latest`.
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { asError, UsageError } from '../util/errors.ts';
 
@@ -25,6 +25,12 @@ export function makeRunFolder(reports: string, id: string): RunFolder {
 
 export function linkLatestRun(reports: string, id: string): void {
   const latest = join(reports, 'latest');
+  if (lstatSync(latest, { throwIfNoEntry: false })?.isSymbolicLink() === false) {
+    rmSync(join(reports, id), { recursive: true, force: true });
+    throw new UsageError(`${latest} exists, and is not holdfast's link to the newest run`, {
+      hint: 'move it, or choose another folder with --reports',
+    });
+  }
   rmSync(latest, { force: true });
   symlinkSync(id, latest);
 }

@@ -3,9 +3,10 @@ import { existsSync } from 'node:fs';
 import { Document, isPair, isScalar, visit } from 'yaml';
 import { z } from 'zod';
 import { LocatedYaml, valueAtPath } from '../config/located-yaml.ts';
-import { findSettingsFile } from '../config/settings-path.ts';
+import { findSettingsFile } from '../config/project.ts';
 import { readUserFile } from '../config/user-file.ts';
 import { DATA_CHECK_NAMES } from '../judge/checks/index.ts';
+import type { RunResultFile } from '../judge/result.ts';
 import { UsageError } from '../util/errors.ts';
 import type { AcceptedBaseline } from './trend/regressions.ts';
 
@@ -38,11 +39,11 @@ export const baselinesSchema = z.record(
 );
 
 /**
- * Reads the baselines from the files in the current folder. Those of holdfast.yaml take precedence.
+ * Reads the baselines from the former file in the current folder, and from the settings file, which takes precedence.
  * @throws UsageError that lists every problem with its file, line and column
  */
-export function readBaselines(): Baselines {
-  const stored = [FORMER_BASELINE_FILE, findSettingsFile()].flatMap((path) =>
+export function readBaselines(settings: string | undefined): Baselines {
+  const stored = [FORMER_BASELINE_FILE, settings].flatMap((path) =>
     path !== undefined && existsSync(path) ? Object.entries(readStoredBaselines(path)) : [],
   );
   return mapValues(Object.fromEntries(stored), ({ seconds, ...outcomes }) => ({
@@ -65,9 +66,9 @@ function readStoredBaselines(path: string): z.infer<typeof baselinesSchema> {
 }
 
 /** Reads the baselines, but treats an invalid file as empty, so that the run still gets its report. `holdfast trend` prints the error. */
-export function readBaselinesOrEmpty(): Baselines {
+export function readBaselinesOrEmpty(run?: RunResultFile['run']): Baselines {
   try {
-    return readBaselines();
+    return readBaselines(findSettingsFile(run?.topologyFile));
   } catch (thrown) {
     if (thrown instanceof UsageError) return {};
     throw thrown;

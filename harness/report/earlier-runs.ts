@@ -24,7 +24,7 @@ export function readComparisonReferences(folder: string, { result }: RunReport):
     userFiles ? other.topology === run.topology : comparableRunKey(other) === kind,
   );
   const earlier = runs.filter((other) => comparableRunKey(other) === kind).reverse();
-  const baselines = readBaselinesOrEmpty();
+  const baselines = readBaselinesOrEmpty(run);
   const changedFiles = findChangedFiles(
     { topology: run.topology, files: userFiles?.digests },
     runs,
@@ -63,7 +63,7 @@ function readEarlierRuns(reports: string, id: string, isWanted: RunFilter): read
   return withReferenceRuns(reports, runs).filter((night) => night.id < id && isWanted(night));
 }
 
-function readRunStartedEvent(journal: string): RunStarted | undefined {
+export function readRunStartedEvent(journal: string): RunStarted | undefined {
   if (!existsSync(journal)) return undefined;
   const file = openSync(journal, 'r');
   try {

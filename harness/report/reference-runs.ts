@@ -1,6 +1,6 @@
 // Reads and writes reference-runs.json, which keeps the values of the runs that `holdfast trend --gate` compares with. Without this file,
 // deleting old runs could make a worse run the reference.
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { failureResultsSchema } from '../judge/impact/schema.ts';
@@ -8,6 +8,7 @@ import { timerResultSchema } from '../judge/run-timers.ts';
 import { fileDigestsSchema } from '../judge/user-files/schema.ts';
 import { VERDICTS } from '../judge/verdict.ts';
 import { UsageError } from '../util/errors.ts';
+import { replaceFile } from '../util/files.ts';
 import { groupBy } from '../util/grouped.ts';
 import { lastGoodRun } from './trend/changed-files.ts';
 import {
@@ -85,7 +86,5 @@ export function saveReferenceRuns(reports: string, allRuns: readonly TrendRun[])
       return [...[...outcomes, ...times].flatMap(({ decisive }) => decisive), ...(good ? [good] : [])];
     }),
   );
-  const path = join(reports, REFERENCE_RUNS_FILE);
-  writeFileSync(`${path}.new`, JSON.stringify(allRuns.filter((run) => needed.has(run))));
-  renameSync(`${path}.new`, path);
+  replaceFile(join(reports, REFERENCE_RUNS_FILE), JSON.stringify(allRuns.filter((run) => needed.has(run))));
 }

@@ -1,15 +1,16 @@
 // Builds the reports of a run from its journal. For each scenario, only the data that reports show stays in memory.
-import { mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import type { AcceptedFinding } from '../domain/finding.ts';
-import { type AcceptedWeakness, replaceUserWeaknesses } from '../domain/weakness.ts';
+import { createSettingsReplacer, type LaterSettings } from '../judge/later-settings.ts';
 import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
-import type { JournalEvent, RunStarted, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
+import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
+import { stripControlCharacters } from '../util/escape.ts';
+import { replaceFile } from '../util/files.ts';
 import { formerViewsOf } from './former-views.ts';
 import { type ComparisonReferences, readComparisonReferences } from './earlier-runs.ts';
 import { createHostLogReader } from './host-logs.ts';
@@ -23,20 +24,11 @@ import { summariseUnexplainedFailure } from './reporters/unexplained-failure.ts'
 
 /**
  * Judges a journal and builds its report. In a merged journal, the start event of the whole run precedes the journals of the shards.
- * @param accept the accepted weaknesses to use instead of the user's entries that the run recorded
- * @param acceptFindings the same for findings
+ * @param settings what to apply in place of the settings that the run recorded
  * @throws UsageError if the journal cannot be read
  */
-export function buildReportFromJournal(
-  path: string,
-  accept?: readonly AcceptedWeakness[],
-  acceptFindings?: readonly AcceptedFinding[],
-): RunReport {
-  const withAcceptances = (run: RunStarted): RunStarted => ({
-    ...run,
-    ...(accept && { accept: replaceUserWeaknesses(run.accept, accept) }),
-    ...(run.lint && acceptFindings && { lint: { accept: acceptFindings } }),
-  });
+export function buildReportFromJournal(path: string, settings: LaterSettings = {}): RunReport {
+  const applySettings = createSettingsReplacer(settings);
   const reader = new JournalReader(path);
   const whole = new ReportBuilder(path);
   const shards: ReportBuilder[] = [];
@@ -44,7 +36,7 @@ export function buildReportFromJournal(
   for (const event of reader.readToEnd()) {
     if (event.type === 'run.started' && !isFirst) shards.push(new ReportBuilder(path));
     isFirst = false;
-    (shards.at(-1) ?? whole).add(event.type === 'run.started' ? withAcceptances(event) : event);
+    (shards.at(-1) ?? whole).add(applySettings(event));
     if (shards.length > 0 && (MACHINE_LOAD_EVENT_TYPES.has(event.type) || event.type === 'cluster.linted'))
       whole.add(event);
     if (shards.length > 0 && event.type === 'lab.ready' && event.wholePlan)
@@ -229,7 +221,8 @@ export function writeReports(
   for (const { name, file, render } of reporters) {
     try {
       for (const [path, text] of Object.entries(render(complete, assets, readdirSync(folder)))) {
-        paths.push(writeFileAtomically(join(folder, path), text));
+        replaceFile(join(folder, path), stripControlCharacters(text));
+        paths.push(join(folder, path));
       }
     } catch (thrown) {
       const where = join(folder, file);
@@ -237,12 +230,4 @@ export function writeReports(
     }
   }
   return { paths, errors };
-}
-
-/** Writes to a temporary file and renames it, so that readers never see an incomplete report. */
-function writeFileAtomically(path: string, text: string): string {
-  mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(`${path}.new`, text);
-  renameSync(`${path}.new`, path);
-  return path;
 }

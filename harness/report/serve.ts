@@ -51,7 +51,7 @@ export async function serveReports(reports: string, port: number): Promise<Runni
       unreadable,
       nights,
       isNewestDamaged,
-      baselines: readBaselinesOrEmpty(),
+      baselines: readBaselinesOrEmpty(results.at(-1)?.run),
     });
   };
   return serveFolder(reports, port, ({ url }, response) => {

@@ -90,7 +90,7 @@ test('a finding of one shard fails the merged run, until other settings accept i
   const journal = join(folder, 'journal.jsonl');
   writeFileSync(journal, events.map((event) => `${JSON.stringify(event)}\n`).join(''));
   expect(buildReportFromJournal(journal).result.verdict).toBe('fail');
-  expect(buildReportFromJournal(journal, [], ACCEPTED).result.verdict).toBe('pass');
+  expect(buildReportFromJournal(journal, { acceptFindings: ACCEPTED }).result.verdict).toBe('pass');
 });
 
 test('a merged run has the design and the plan that its shards found after the commands', () => {

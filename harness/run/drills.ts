@@ -4,6 +4,7 @@ import { requireVariables } from '../lab/provision/commands.ts';
 import { resolveRunbook, runbookLimitMs } from '../scenario/drill/plan.ts';
 import { loadScenario, scenarioName } from '../scenario/files.ts';
 import { UsageError } from '../util/errors.ts';
+import { keepPassedSecret } from '../util/passed-secrets.ts';
 import type { CallerHooks } from './caller.ts';
 import type { ExperimentFrame } from './experiment.ts';
 import { profileFromFlags } from './labs/choose-profile.ts';
@@ -13,6 +14,7 @@ import {
   type ResolvedRunRequest,
   scenariosWithRepeats,
 } from './options/complete-request.ts';
+import { removeTestbed } from './testbeds/owners.ts';
 
 export interface UsedUpLab {
   readonly lab: Testbed;
@@ -32,15 +34,20 @@ export async function prepareDrills(
   { phase, signal }: Required<CallerHooks>,
 ): Promise<ResolvedRunRequest> {
   const plan = scenariosWithRepeats(request);
-  const drills = await Promise.all(plan.map(async (name) => (await loadScenario(name)).drill ?? {}));
+  const definitions = await Promise.all(plan.map((name) => loadScenario(name)));
+  const drills = definitions.map(({ drill }) => drill ?? {});
   const first = drills.findIndex(({ runbook }) => runbook);
-  if (first < 0) return request;
+  // A kept lab may hold the user's work, so only --cluster gives it to a scenario that cannot be undone.
+  if (first < 0)
+    return definitions.some(({ needs }) => needs?.includes('upgrade'))
+      ? { ...request, isOnOwnLab: true }
+      : request;
   for (const drill of drills) {
-    const { steps = [] } = resolveRunbook(drill, previewRequestOf(request).clusterRecord) ?? {};
+    const { steps = [], folder = '' } = resolveRunbook(drill, previewRequestOf(request).clusterRecord) ?? {};
+    keepPassedSecret({ folder, commands: steps }, request.topology.hosts);
     requireVariables(steps, (_, index) => steps[index]?.name ?? '');
   }
-  const needsSeveralLabs = first < plan.length - 1;
-  if (needsSeveralLabs && request.lab)
+  if (first < plan.length - 1 && request.lab)
     throw new UsageError(
       `the drill ${scenarioName(plan[first] ?? '')} uses up the lab ${request.lab.runId}, and more scenarios follow`,
       {
@@ -57,7 +64,7 @@ export async function prepareDrills(
   });
   return {
     ...request,
-    ...(needsSeveralLabs && { isOnOwnLab: true }),
+    isOnOwnLab: true,
     drills: {
       controlImage: images.control,
       longestMs: Math.max(...drills.map(runbookLimitMs)),
@@ -90,7 +97,7 @@ export async function onSuccessiveLabs(
     await frame.phase('removing the lab of the drill', async () => {
       for (const [cancel, cleanup] of [...cleanups].reverse()) await cleanup().then(cancel);
       // --keep keeps only the last lab.
-      await usedUp.provider.destroy(usedUp.lab.descriptor.runId);
+      await removeTestbed(usedUp.provider, usedUp.lab.descriptor.runId);
       usedUp.lab.close?.();
     });
   }

@@ -14,7 +14,7 @@ import type { RunFolder } from '../record/run-folder.ts';
 import type { RunReport } from '../report/report.ts';
 import { IncrementalReportWriter } from '../report/reports.ts';
 import { type ClockOrigin, clockOriginNow, createRunClock, type RunClock } from '../util/clock.ts';
-import { asError, explainError } from '../util/errors.ts';
+import { asError, explainError, withFullDiskFirst } from '../util/errors.ts';
 import { type PhaseRunner, type ProgressListener, trackTask } from '../util/progress.ts';
 import { PACKAGE_JSON } from '../util/version.ts';
 import type { CallerHooks } from './caller.ts';
@@ -101,7 +101,7 @@ export async function runExperiment<Clock extends RunClock = RunClock>(
     await action(frame);
   } catch (thrown) {
     // After an abort, the operation in progress fails too, so the reason for the abort is the real cause.
-    failure = asError(caller.signal.aborted ? caller.signal.reason : thrown);
+    failure = asError(caller.signal.aborted ? caller.signal.reason : withFullDiskFirst(thrown));
     frame.interrupt(explainError(failure));
   } finally {
     if (cleanups.size > 0) await runCleanups(frame, [...cleanups].reverse());

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { ClusterLock } from '../cluster/lock/cluster-lock.ts';
 import { collectHostLogs } from '../cluster/state/host-logs.ts';
+import { isTopologyPath } from '../config/read-topology.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { Application } from '../lab/application/application.ts';
 import { describeLoad } from '../measure/load/levels.ts';
@@ -49,7 +50,7 @@ import { requirePowerCommands } from './possible-scenarios.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { obtainTestbedForRun, registerDownloadRecord, registerLabRemoval } from './testbeds/for-run.ts';
+import { obtainTestbedForRun, registerDownloadRecord } from './testbeds/for-run.ts';
 import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
 import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
@@ -94,6 +95,8 @@ export async function runOnOneCluster(
     seed: request.seed,
     command: request.command,
     topology: request.topology,
+    topologyFile: isTopologyPath(request.topologySource ?? '') ? request.topologySource : undefined,
+    settings: request.settingsOfRun,
     profile: request.attached?.topology.cluster.kubernetesVersion ?? request.build.name,
     ...(request.build.reason !== undefined && { profileReason: request.build.reason }),
     provider: request.providerName,
@@ -144,10 +147,9 @@ async function prepareClusterAndRun(
   const scenarioProcess = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
   const recorder = new RecorderProcess();
   try {
-    const { testbed: found, request } = await obtainTestbedForRun(planned, provider);
+    const { testbed: found, request, keepLabAndThrow } = await obtainTestbedForRun(planned, provider);
     const context = { ...planned, request };
     open.testbed = found;
-    const keepLabAndThrow = await registerLabRemoval(context, found, provider);
     if (request.topology.provision ?? request.drills) registerDownloadRecord(context, found);
     const lock = await takeClusterLock(context, found);
     const isRecovering =

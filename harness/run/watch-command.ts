@@ -13,6 +13,11 @@ import { isUnderNohup } from '../util/processes/interruptible.ts';
 /** A program and its arguments. */
 type Argv = readonly string[];
 
+/** The arguments are left out, because they may be secret. */
+export function nameOfWatchedCommand(argv: Argv): string {
+  return `${pasteableCommand(argv.slice(0, 1))}${argv.length > 1 ? ' …' : ''}`;
+}
+
 /** @throws UsageError if the shell would not find the program either */
 export function requireProgram([file = '']: Argv): void {
   const folders = file.includes('/') ? [''] : (process.env.PATH ?? '').split(delimiter);
@@ -49,7 +54,7 @@ export async function runWatchedCommand(
 ): Promise<number> {
   // Under nohup, a shell makes the command ignore SIGHUP too, because Node.js resets ignored signals in child processes.
   const [file = '', ...rest] = isUnderNohup() ? ['sh', '-c', 'trap "" HUP; exec "$@"', 'sh', ...argv] : argv;
-  const line = pasteableCommand(argv);
+  const line = nameOfWatchedCommand(argv);
   const child = spawn(file, rest, {
     stdio: ['inherit', toStderr ? 2 : 'inherit', 'inherit'],
     env: { ...process.env, HOLDFAST_REPORTS: resolve(reports) },

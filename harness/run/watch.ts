@@ -3,18 +3,23 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { recordPods } from '../cluster/pods/read.ts';
-import { pasteableCommand } from '../hosts/host.ts';
-import { parseLimit, requireMeasuredSubjects } from '../judge/limits.ts';
+import {
+  appliesToWatch,
+  limitAppliesTo,
+  parseLimit,
+  requireMeasuredSubjects,
+  WATCH_CHECKS,
+} from '../judge/limits.ts';
 import { connectWithKubeconfig } from '../kube/login/access.ts';
 import { SleepAwareClock } from '../measure/clock/sleep-aware-clock.ts';
 import { scaleSeriesToPace, describeProbeLoad } from '../measure/probes/baseline.ts';
 import { limitSubjectsOfSeries } from '../measure/probes/selection.ts';
 import { defineUserProbe } from '../measure/probes/user-probes.ts';
-import { discoverWatchedCluster } from '../measure/recorder/api-series.ts';
+import { discoverWatchedCluster, planDryRunWrites } from '../measure/recorder/api-series.ts';
 import { InClusterProbes } from '../measure/recorder/inside-cluster.ts';
 import { startWatchProbing, type WatchProbingInputs } from '../measure/recorder/through-api.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
-import type { JournalWriter } from '../record/events.ts';
+import type { JournalWriter, SettingsOfRun } from '../record/events.ts';
 import { linkLatestRun, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { WORKLOAD_HARM_DELAY_MS } from '../scenario/observing.ts';
 import type { RunClock } from '../util/clock.ts';
@@ -24,7 +29,9 @@ import { withDefaultHooks, type CallerHooks } from './caller.ts';
 import { runExperiment, type ExperimentOutcome } from './experiment.ts';
 import { DEFAULT_REPORTS_FOLDER, WATCH_OPTIONS, type WatchRequest } from './options/options.ts';
 import { equivalentCommandLine, requireValidOptions } from './options/request.ts';
-import { requireProgram, runWatchedCommand } from './watch-command.ts';
+import { loadSettings } from './options/settings-file.ts';
+import { withSettings } from './options/with-settings.ts';
+import { nameOfWatchedCommand, requireProgram, runWatchedCommand } from './watch-command.ts';
 
 export interface WatchOutcome extends ExperimentOutcome {
   /** The exit code of the user's command, or 128 plus the signal number if a signal killed it. Undefined if the watch had no command. */
@@ -40,29 +47,26 @@ const MAX_RECOVERY_WAIT_MS = 60_000;
  * Aborting the signal is the normal way to end a watch, and does not count as an interruption.
  * @throws UsageError or EnvironmentError only before the measurement starts
  */
-export async function runWatch(request: WatchRequest = {}, hooks: CallerHooks = {}): Promise<WatchOutcome> {
-  requireValidOptions('watch', WATCH_OPTIONS, request);
-  if (request.during && request.durationMs !== undefined)
-    throw new UsageError('--for cannot be used with a command', {
-      hint: 'the watch ends with the command; leave out one of them',
-    });
-  if (request.during) requireProgram(request.during);
+export async function runWatch(given: WatchRequest = {}, hooks: CallerHooks = {}): Promise<WatchOutcome> {
   const caller = withDefaultHooks(hooks);
+  const request = completeWatchRequest(given, caller.note);
+  const { limits = [] } = request;
   const ownProbes = (request.probes ?? []).map(defineUserProbe);
-  const scoped = request.limits?.find((limit) => parseLimit(limit).scenarios);
-  if (scoped !== undefined)
-    throw new UsageError(`a watch has no scenarios for the limit "${scoped}"`, {
-      hint: 'leave out "in" and what follows',
-    });
   const access = await connectWithKubeconfig(request);
   try {
     const cluster = await discoverWatchedCluster(access, request);
     const inside = await InClusterProbes.plan(request, access, cluster.topology);
+    const needsDryRuns =
+      !request.writes &&
+      limits.some((limit) =>
+        limitAppliesTo(parseLimit(limit).subject, { name: '', capability: 'api-write' }),
+      );
     const definitions = [
       ...cluster.definitions,
+      ...(needsDryRuns ? [await planDryRunWrites(access, cluster)] : []),
       ...[...inside.definitions, ...ownProbes].map((one) => scaleSeriesToPace(one, cluster.pace)),
     ];
-    requireMeasuredSubjects(request.limits ?? [], [
+    requireMeasuredInWatch(request, [
       ...limitSubjectsOfSeries([...definitions, ...inside.inPods]),
       ...(canWatchAllPods(cluster) ? [BYSTANDERS_LIMIT_SUBJECT] : []),
     ]);
@@ -79,12 +83,61 @@ export async function runWatch(request: WatchRequest = {}, hooks: CallerHooks = 
   }
 }
 
+type CompleteWatchRequest = WatchRequest & {
+  readonly command: string;
+  readonly settingsOfRun?: SettingsOfRun;
+};
+
+function completeWatchRequest(request: WatchRequest, note: (text: string) => void): CompleteWatchRequest {
+  requireValidOptions('watch', WATCH_OPTIONS, request);
+  const { during } = request;
+  if (during && request.durationMs !== undefined)
+    throw new UsageError('--for cannot be used with a command', {
+      hint: 'the watch ends with the command; leave out one of them',
+    });
+  if (during) requireProgram(during);
+  const scoped = request.limits?.find((limit) => parseLimit(limit).scenarios);
+  if (scoped !== undefined)
+    throw new UsageError(`a watch has no scenarios for the limit "${scoped}"`, {
+      hint: 'leave out "in" and what follows',
+    });
+  const settings = loadSettings(request.settings);
+  if (settings.file !== undefined) note(`settings: ${settings.file}`);
+  for (const limit of settings.limits.filter((one) => !appliesToWatch(one)))
+    note(`not judged, because it is only for scenarios: ${limit}`);
+  const equivalent = equivalentCommandLine(['watch'], WATCH_OPTIONS, request);
+  return {
+    ...withSettings(request, { ...settings, limits: settings.limits.filter(appliesToWatch) }),
+    command: request.command ?? `${equivalent}${during ? ` -- ${nameOfWatchedCommand(during)}` : ''}`,
+  };
+}
+
+/** @throws UsageError if a limit could not be judged */
+function requireMeasuredInWatch(
+  { limits = [], settingsOfRun }: CompleteWatchRequest,
+  subjects: readonly string[],
+): void {
+  const unmeasured = settingsOfRun?.limits.find((limit) => !subjects.includes(parseLimit(limit).subject));
+  if (unmeasured === undefined) {
+    requireMeasuredSubjects(limits, subjects);
+    return;
+  }
+  const { subject, kind } = parseLimit(unmeasured);
+  const flag = ['dns', 'service'].includes(subject) ? 'add --from-nodes, or ' : '';
+  throw new UsageError(
+    `${settingsOfRun?.file} has the limit "${unmeasured}", which this watch does not measure`,
+    {
+      hint: `${flag}keep the limit for scenarios, with the key "${subject} ${kind} in *"`,
+    },
+  );
+}
+
 function canWatchAllPods({ clusterWatch }: WatchProbingInputs['cluster']): boolean {
   return clusterWatch !== undefined && clusterWatch.pods === undefined;
 }
 
 interface WatchRunContext {
-  readonly request: WatchRequest;
+  readonly request: CompleteWatchRequest;
   readonly caller: Required<CallerHooks>;
   readonly subject: WatchProbingInputs;
 }
@@ -92,14 +145,14 @@ interface WatchRunContext {
 /** Creates the journal, runs the measurement, and writes the reports. */
 async function recordWatch(context: WatchRunContext): Promise<WatchOutcome> {
   const { request, caller, subject } = context;
-  const { during, reports = DEFAULT_REPORTS_FOLDER, command } = request;
+  const { reports = DEFAULT_REPORTS_FOLDER, command } = request;
   const { topology } = subject.cluster;
   const folder = makeJournalFolder(reports, newRunId(new Date()));
   linkLatestRun(reports, folder.id);
-  const equivalent = equivalentCommandLine(['watch'], WATCH_OPTIONS, request);
   const details = {
     seed: 0,
-    command: command ?? `${equivalent}${during ? ` ${pasteableCommand(['--', ...during])}` : ''}`,
+    command,
+    settings: request.settingsOfRun,
     topology,
     profile: topology.cluster.kubernetesVersion,
     provider: 'kubeconfig',
@@ -145,13 +198,8 @@ async function measureDuringWatch(
     type: 'scenario.started',
     atMs: clock.now(),
     ...what,
-    hypothesis: `What clients of the API saw${during ? ` while this command ran: ${pasteableCommand(during)}` : ''}.`,
-    checks: [
-      'scenario-completed',
-      ...(limits.length > 0
-        ? ['enough-samples', 'limits-kept', 'outages-ended', ...subject.inside.checks]
-        : []),
-    ],
+    hypothesis: `What clients of the API saw${during ? ` while this command ran: ${nameOfWatchedCommand(during)}` : ''}.`,
+    checks: ['scenario-completed', ...(limits.length > 0 ? [...WATCH_CHECKS, ...subject.inside.checks] : [])],
     limits,
     faultless: true,
     changedByOthers: true,

@@ -6,7 +6,7 @@ import { providerDefinition } from '../lab/providers/providers.ts';
 import { connectRecorder } from '../measure/recorder/connection.ts';
 import { openJournal } from '../record/journal.ts';
 import { createRunClock } from '../util/clock.ts';
-import { InterruptedError } from '../util/errors.ts';
+import { explainError, InterruptedError, withFullDiskFirst } from '../util/errors.ts';
 import type { CallbackEnded, RunScenarioMessage, ScenarioProcessReply } from './context.ts';
 import { followNextScenario } from './early-end.ts';
 import { executeScenario, type ScenarioHandover } from './execute.ts';
@@ -23,7 +23,9 @@ const shared: { provider?: Provider } = {};
 
 process.on('message', (context: RunScenarioMessage | CallbackEnded) => {
   if ('callbackEnded' in context) return;
-  currentScenario.work = runScenarioFromMessage(context).catch((thrown: unknown) => console.error(thrown));
+  currentScenario.work = runScenarioFromMessage(context).catch((thrown: unknown) =>
+    console.error(explainError(withFullDiskFirst(thrown))),
+  );
   void currentScenario.work.then(() => reply('done'));
 });
 process.on('disconnect', () => void healAndExit(new Error('the run that started this scenario has ended')));

@@ -49,6 +49,25 @@ export class EnvironmentError extends HoldfastError {
   override readonly exitCode = EXIT_CODES.environment;
 }
 
+/** The same error ends a run wherever its disk fills. */
+export class FullDiskError extends EnvironmentError {
+  constructor(path = 'a file') {
+    super(`the disk is full, so holdfast cannot write ${path}`, {
+      hint: 'free some space, or put --reports on another disk, and run the command again',
+    });
+  }
+}
+
+/** Returns the error itself, unless a full disk or quota is among its causes. */
+export function withFullDiskFirst(thrown: unknown): unknown {
+  for (let error = thrown; error instanceof Error; error = error.cause) {
+    if (error instanceof FullDiskError) return error;
+    const { code, path } = error as NodeJS.ErrnoException;
+    if (code === 'ENOSPC' || code === 'EDQUOT') return new FullDiskError(path);
+  }
+  return thrown;
+}
+
 /** An operation or a wait did not finish within its timeout. */
 export class WaitTimeoutError extends HoldfastError {}
 

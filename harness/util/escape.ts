@@ -1,9 +1,9 @@
 // Escapes untrusted text, such as names and program output, so that it appears literally in the terminal, Markdown and Mermaid.
 import { stripVTControlCharacters } from 'node:util';
 
-/** Removes control characters, which could move the cursor or change colours. Line breaks and tabs are kept. */
+/** Removes control characters, which could move the cursor or change colours, and those that reverse text. Line breaks and tabs are kept. */
 export function stripControlCharacters(text: string): string {
-  return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\n\t]/gu, '');
+  return stripVTControlCharacters(text).replaceAll(/[^\P{Cc}\n\t]|[\u202A-\u202E\u2066-\u2069]/gu, '');
 }
 
 /** Joins the lines of a text with "; ", and removes control characters. */

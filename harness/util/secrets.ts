@@ -1,5 +1,6 @@
 // Masks secrets in a text before holdfast records it. A secret is recognised by its format, by the name next to it, or as the value of a
-// secret environment variable.
+// secret environment variable, or because `with` passes it.
+import { maskPassedSecrets } from './passed-secrets.ts';
 
 const SECRET_PLACEHOLDER = '***';
 
@@ -132,7 +133,9 @@ export function createSecretMasker(variables: readonly string[] = []): (text: st
     .filter((value) => value.length >= MIN_SECRET_LENGTH && !/^[~.]?\/[\w./-]+$/.test(value))
     .sort((one, other) => other.length - one.length);
   return (text) =>
-    maskPatterns(values.reduce((masked, value) => masked.replaceAll(value, SECRET_PLACEHOLDER), text));
+    maskPatterns(
+      values.reduce((masked, value) => masked.replaceAll(value, SECRET_PLACEHOLDER), maskPassedSecrets(text)),
+    );
 }
 
 /** Returns whether the format of a text, or a name in it, reveals a secret. A path, a switch and a single digit are no secrets. */

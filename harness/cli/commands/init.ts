@@ -11,11 +11,11 @@ import { parseTopology } from '../../config/read-topology.ts';
 import { ignoredPathsIn, listRepository } from '../../config/lab-files/repository.ts';
 import { readSourceTree } from '../../config/repository/source-tree.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { findSettingsFile, SETTINGS_FILE } from '../../config/settings-path.ts';
+import { findSettingsFile, SETTINGS_FILE } from '../../config/project.ts';
 import { UsageError } from '../../util/errors.ts';
 import { pluralize } from '../../util/text.ts';
 import { CLUSTER_FLAG } from '../flags/options.ts';
-import { createNotePrinter } from '../terminal/outputs.ts';
+import { createNotePrinter, printText } from '../terminal/outputs.ts';
 
 const EXAMPLES_FOLDER = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));
 
@@ -26,8 +26,8 @@ In a repository that installs a cluster with Ansible or Vagrant, holdfast propos
 none of your files, and writes ${FILL_IN} where it cannot tell (see docs/provision.md). Elsewhere, or with a folder, it creates example scenarios.
 
 With --cluster, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
-attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and lists
-the lines to review and what it left out or changed (see docs/your-files.md). Read the files before you commit them.
+attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and writes
+${FILL_IN} for each line that it cannot show to be harmless. It lists what it left out or changed (see docs/your-files.md).
 
 Examples:
   holdfast init
@@ -106,7 +106,7 @@ async function createLab(proposal: Proposal): Promise<void> {
       : problemsOfLab(text)),
     `→ ${pasteableCommand(['holdfast', 'run', '--topology', LAB_FILE, '--dry-run'])}`,
   ];
-  process.stdout.write(`${lines.join('\n')}\n`);
+  printText(lines.join('\n'));
 }
 
 function problemsOfLab(text: string): readonly string[] {
@@ -134,7 +134,7 @@ async function createExamples(folder: string): Promise<void> {
     await copyFile(join(EXAMPLES_FOLDER, path.split('/').at(-1) ?? ''), path, constants.COPYFILE_EXCL);
   }
   const lines = created.map((path) => `created ${path}\n`).join('');
-  process.stdout.write(`${lines}→ ${pasteableCommand(['holdfast', 'run', ...scenarios, '--dry-run'])}\n`);
+  printText(`${lines}→ ${pasteableCommand(['holdfast', 'run', ...scenarios, '--dry-run'])}\n`);
 }
 
 async function createCopy(cluster: string, folder: string): Promise<void> {
@@ -150,8 +150,7 @@ async function createCopy(cluster: string, folder: string): Promise<void> {
     ...notes,
     '',
     ...(problem === undefined ? [] : ['Edit the copy before you run it:', problem, '']),
-    'Read the files before you commit them: they contain your names, addresses and paths.',
     `→ ${pasteableCommand(['holdfast', 'run', '--topology', topology])}`,
   ];
-  process.stdout.write(`${lines.join('\n')}\n`);
+  printText(lines.join('\n'));
 }

@@ -11,7 +11,7 @@ import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
 import { addFlags, flagParser, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { faultPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
-import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { printResult, printText, type ProgressFlags } from '../terminal/outputs.ts';
 import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
 interface InjectFlags extends ProgressFlags {
@@ -67,7 +67,7 @@ async function injectAction(fault: string, target: string, flags: InjectFlags): 
     });
   }
   const evidence = (shown: readonly Evidence[]): void => {
-    if (output === undefined) process.stdout.write(renderEvidence(shown));
+    if (output === undefined) printText(renderEvidence(shown));
   };
   const { failure, ...injected } = await runInterruptibly(progress, (signal) =>
     injectSingleFault(request, { ...terminalProgressHooks(progress, signal), evidence }),

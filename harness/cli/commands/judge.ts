@@ -2,8 +2,9 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
-import type { AcceptedFinding } from '../../domain/finding.ts';
-import type { AcceptedWeakness } from '../../domain/weakness.ts';
+import { findSettingsFile } from '../../config/project.ts';
+import type { LaterSettings } from '../../judge/later-settings.ts';
+import { readRunStartedEvent } from '../../report/earlier-runs.ts';
 import { backUpResultIfVerdictChanged, numberedScenarioName } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';
 import { buildPageAssets } from '../../report/page-assets.ts';
@@ -13,11 +14,19 @@ import { userFilesProblemLines } from '../../report/reporters/sections/user-file
 import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
 import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindingsIfSet, loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
+import { loadLimits } from '../../run/options/settings-file.ts';
 import { pluralize } from '../../util/text.ts';
-import { acceptFindingsFlag, acceptFlag, jsonFlag, RUN_ARGUMENT_HELP } from '../flags/options.ts';
+import {
+  acceptFindingsFlag,
+  acceptFlag,
+  jsonFlag,
+  RUN_ARGUMENT_HELP,
+  settingsFlag,
+} from '../flags/options.ts';
+import { announceSettingsFile } from '../settings.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 import { type JudgementDifference, differencesBetween } from '../views/judge-differences.ts';
-import { findRunFolder } from './report.ts';
+import { findRunFolder, requireOwnReports } from './report.ts';
 
 export interface RejudgedRun {
   readonly report: RunReport;
@@ -40,10 +49,7 @@ export function defineCommand(command: Command): void {
   command
     .argument('[run]', RUN_ARGUMENT_HELP, 'latest')
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
-    .option(
-      '--settings <file>',
-      'file whose key accept replaces that of the run (default: holdfast.yaml, if it has that key)',
-    )
+    .addOption(settingsFlag('limits and what you accept, which replace those of the run'))
     .addOption(acceptFlag('findings and violations'))
     .addOption(acceptFindingsFlag())
     .option('--write', 'replace the existing reports')
@@ -51,6 +57,8 @@ export function defineCommand(command: Command): void {
     .addHelpText(
       'after',
       `
+Applies the limits and the key accept of holdfast.yaml. The limits from flags and scenarios stay.
+
 Shows how the new verdicts differ from the existing result.json. Without --write, no report is changed. With it, a result whose verdict
 changes is kept as result.former-1.json.
 
@@ -62,14 +70,15 @@ Examples:
   holdfast judge 20261123-064501-9f3a --write`,
     )
     .action(async (run: string, flags: JudgeFlags) => {
-      const { reports, output, settings, write } = flags;
+      const { reports, output, write } = flags;
       const folder = findRunFolder(run, reports);
-      if (flags.accept ?? flags.acceptFindings) acceptRun(folder, flags);
-      const rejudged = judgeAgain(
-        folder,
-        loadAcceptedWeaknesses(settings),
-        loadAcceptedFindingsIfSet(settings),
+      const file = announceSettingsFile(
+        flags,
+        readRunStartedEvent(join(folder, 'journal.jsonl'))?.topologyFile,
       );
+      if (write) requireOwnReports(folder);
+      const path = (flags.accept ?? flags.acceptFindings) ? acceptRun(folder, file, flags) : file;
+      const rejudged = judgeAgain(folder, loadLaterSettings(path));
       if (write)
         backUpResultIfVerdictChanged(folder, rejudged.report.result).forEach(createNotePrinter(false));
       const { paths, errors } = write
@@ -81,12 +90,25 @@ Examples:
     });
 }
 
-function acceptRun(folder: string, { settings, accept }: JudgeFlags): void {
-  const acceptor = createAcceptor(settings);
+function loadLaterSettings(file: string | undefined): LaterSettings {
+  if (file === undefined) return {};
+  const [accept, acceptFindings] = [loadAcceptedWeaknesses(file), loadAcceptedFindingsIfSet(file)];
+  return { accept, acceptFindings, settings: { file, limits: loadLimits(file) } };
+}
+
+/** Returns the path of the settings file, which may be new. */
+function acceptRun(folder: string, file: string | undefined, { accept }: JudgeFlags): string | undefined {
+  const acceptor = createAcceptor(file);
+  const later = loadLaterSettings(file);
   // The entries of the run itself do not count, because those of the file will replace them.
-  const { result } = judgeAgain(folder, loadAcceptedWeaknesses(settings) ?? [], acceptor.entries).report;
+  const { result } = judgeAgain(folder, {
+    ...later,
+    accept: later.accept ?? [],
+    acceptFindings: acceptor.entries,
+  }).report;
   const { notes } = acceptor.write(result.userFiles?.findings ?? [], accept ? result.scenarios : []);
   notes.forEach(createNotePrinter(false));
+  return file ?? findSettingsFile();
 }
 
 /**
@@ -94,12 +116,8 @@ function acceptRun(folder: string, { settings, accept }: JudgeFlags): void {
  * @param folder a run directory with a journal
  * @throws UsageError if the journal cannot be read
  */
-export function judgeAgain(
-  folder: string,
-  accept?: readonly AcceptedWeakness[],
-  acceptFindings?: readonly AcceptedFinding[],
-): RejudgedRun {
-  const report = buildReportFromJournal(join(folder, 'journal.jsonl'), accept, acceptFindings);
+export function judgeAgain(folder: string, settings?: LaterSettings): RejudgedRun {
+  const report = buildReportFromJournal(join(folder, 'journal.jsonl'), settings);
   const before = readResult(join(folder, 'result.json'));
   const changes = 'missing' in before ? [] : differencesBetween(before, report.result);
   return { report, before, changes };
@@ -112,6 +130,7 @@ export function rejudgedRunJson(
 ): object {
   return {
     run: result.run.id,
+    settings: result.run.settings,
     verdict: result.verdict,
     cleanliness: result.cleanliness,
     cleanupFailures: result.cleanupFailures,

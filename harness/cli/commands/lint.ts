@@ -1,6 +1,4 @@
 // holdfast lint: checks a topology, the configuration files of hosts, or a running cluster, without changing anything.
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { lint } from '../../advise/lint-files.ts';
 import {
@@ -15,7 +13,16 @@ import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindings } from '../../run/options/accepted-findings.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
-import { acceptFindingsFlag, acceptFlag, CLUSTER_FLAG, jsonFlag, topologiesFlag } from '../flags/options.ts';
+import { isForeignFile, replaceFile } from '../../util/files.ts';
+import {
+  acceptFindingsFlag,
+  acceptFlag,
+  CLUSTER_FLAG,
+  jsonFlag,
+  settingsFlag,
+  topologiesFlag,
+} from '../flags/options.ts';
+import { announceSettingsFile } from '../settings.ts';
 import { createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { renderLintJunit, renderLint } from '../views/lint.ts';
 import { renderLintWithoutReport, renderLintWithoutJunit } from '../views/without.ts';
@@ -73,7 +80,7 @@ export function defineCommand(command: Command): void {
       (text: string, before?: readonly string[]) => [...(before ?? []), ...text.split(',')],
     )
     .option('--drain', 'with --without: a drain of the hosts instead of their sudden loss')
-    .option('--settings <file>', 'file with accepted findings (default: holdfast.yaml, if it exists)')
+    .addOption(settingsFlag('accepted findings'))
     .addOption(acceptFlag('findings'))
     .addOption(acceptFindingsFlag().implies({ accept: true }))
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
@@ -81,6 +88,10 @@ export function defineCommand(command: Command): void {
     .addHelpText('after', LINT_HELP)
     .action((files: readonly string[], flags: LintFlags) => {
       const subjects = [...(flags.topology ?? []), ...files];
+      if (flags.junit !== undefined && isForeignFile(flags.junit, /<testsuites[^>]* name="holdfast/))
+        throw new UsageError(`--junit: ${flags.junit} exists, and is no report of holdfast`, {
+          hint: 'name another file, such as lint.xml',
+        });
       return flags.without
         ? lintWithoutHostsAction(subjects, flags, flags.without)
         : lintAction(subjects, flags);
@@ -90,8 +101,9 @@ export function defineCommand(command: Command): void {
 async function lintAction(subjects: readonly string[], flags: LintFlags): Promise<void> {
   if (flags.drain)
     throw new UsageError('--drain needs --without', { hint: 'for example --without worker-1 --drain' });
-  const known = loadAcceptedFindings(flags.settings);
-  const acceptor = flags.accept && createAcceptor(flags.settings);
+  const settings = announceSettingsFile(flags, flags.topology?.[0]);
+  const known = loadAcceptedFindings(settings);
+  const acceptor = flags.accept && createAcceptor(settings);
   const running = await readRunningClusterSnapshot(subjects, flags);
   const lintWith = (accept: readonly AcceptedFinding[]): readonly LintReport[] =>
     running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept);
@@ -122,7 +134,10 @@ async function lintWithoutHostsAction(
       hint: 'docs/without.md shows the entries that open the gate',
     });
   const { lintWithout } = await import('../../advise/without.ts');
-  const report = await lintWithout({ ...flags, without }, { note: createNotePrinter(flags.quiet) });
+  const report = await lintWithout(
+    { ...flags, without, settings: announceSettingsFile(flags) },
+    { note: createNotePrinter(flags.quiet) },
+  );
   printResult(flags.output, report, renderLintWithoutReport(report));
   if (flags.junit !== undefined) writeJunit(flags.junit, renderLintWithoutJunit(report));
   const { pass, fail, inconclusive } = EXIT_CODES;
@@ -146,8 +161,7 @@ async function readRunningClusterSnapshot(
 
 function writeJunit(path: string, xml: string): void {
   try {
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, xml);
+    replaceFile(path, xml);
   } catch (cause) {
     throw new UsageError(`--junit: cannot write ${path}`, {
       cause,

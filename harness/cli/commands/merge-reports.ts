@@ -1,11 +1,13 @@
 // holdfast merge-reports: merges the shards of a run into one report.
+import { join } from 'node:path';
 import type { Command } from 'commander';
 import { exitCodeOf } from '../../judge/result.ts';
+import { readRunStartedEvent } from '../../report/earlier-runs.ts';
 import { verdictChangesSinceShard } from '../../report/former-result.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
 import { mergeShards, findRunFolders } from '../../run/shards/merge.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
-import { jsonFlag } from '../flags/options.ts';
+import { jsonFlag, settingsFlag } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
 import { printRunOutcome } from '../terminal/outcome.ts';
 import { createNotePrinter, type ProgressFlags } from '../terminal/outputs.ts';
@@ -30,13 +32,17 @@ export function defineCommand(command: Command): void {
   command
     .argument('<folder...>', 'run folders of the shards, or folders that contain them')
     .option('--reports <dir>', 'output directory for the merged run', 'reports')
-    .option('--settings <file>', 'settings with notifications (default: holdfast.yaml, if it exists)')
+    .addOption(settingsFlag('notifications'))
     .addOption(jsonFlag('print result.json to stdout'))
     .addHelpText('after', MERGE_REPORTS_HELP)
     .action(async (folders: readonly string[], flags: MergeFlags) => {
-      const { notify } = loadSettings(flags.settings);
       // List the shards before merging, because the merged run may be written into one of these folders.
       const shards = new Set(folders.flatMap(findRunFolders));
+      const [first = ''] = shards;
+      const { notify } = loadSettings(
+        flags.settings,
+        readRunStartedEvent(join(first, 'journal.jsonl'))?.topologyFile,
+      );
       const { folder, report, failure } = await mergeShards({ folders, reports: flags.reports });
       for (const shard of shards)
         verdictChangesSinceShard(shard, report.result).forEach(createNotePrinter(false));

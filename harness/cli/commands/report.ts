@@ -1,13 +1,16 @@
 // holdfast report: regenerates the reports of a recorded run from its journal.
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { backUpResultIfVerdictChanged } from '../../report/former-result.ts';
+import { readResult, RUN_ID_PATTERN } from '../../report/history.ts';
 import { buildPageAssets } from '../../report/page-assets.ts';
 import { cleanupFailureLines } from '../../report/reporters/digest.ts';
+import { REPORTERS } from '../../report/reporters/index.ts';
 import { buildReportFromJournal, writeReports } from '../../report/reports.ts';
 import { drawDiagrams } from '../../run/diagrams.ts';
 import { UsageError } from '../../util/errors.ts';
+import { isForeignFile } from '../../util/files.ts';
 import { jsonFlag, RUN_ARGUMENT_HELP } from '../flags/options.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 
@@ -35,6 +38,7 @@ export function defineCommand(command: Command): void {
     )
     .action(async (run: string, { reports, draw, output }: ReportFlags) => {
       const folder = findRunFolder(run, reports);
+      requireOwnReports(folder);
       const report = buildReportFromJournal(join(folder, 'journal.jsonl'));
       backUpResultIfVerdictChanged(folder, report.result).forEach(createNotePrinter(false));
       const { paths, errors } = writeReports(folder, report, await buildPageAssets());
@@ -43,6 +47,18 @@ export function defineCommand(command: Command): void {
       const lines = [`verdict: ${result.verdict}`, ...cleanupFailureLines(result), ...paths, ...pictures];
       printResult(output, result, lines.join('\n'));
       if (errors.length > 0) throw new AggregateError(errors, 'some reports could not be written');
+    });
+}
+
+/** @throws UsageError if the user has put a journal beside a file that has the name of a report */
+export function requireOwnReports(folder: string): void {
+  if (RUN_ID_PATTERN.test(basename(folder)) || existsSync(join(folder, 'result.json'))) return;
+  const foreign = REPORTERS.filter(({ file }) => !file.endsWith('/'))
+    .map(({ file }) => join(folder, file))
+    .find((path) => isForeignFile(path, /holdfast/));
+  if (foreign !== undefined)
+    throw new UsageError(`${foreign} exists, and is no report of holdfast`, {
+      hint: 'move the journal to a folder of its own',
     });
 }
 

@@ -51,11 +51,6 @@ export function defineCommand(command: Command): void {
   addFlags(command, CHANGE_OPTIONS)
     .argument('[scenario...]', 'scenarios or suites to run (see holdfast list), or files of your own')
     .option('--suite <name>', `suite to run (default: ${DEFAULT_SUITE})`)
-
-    .option(
-      '--settings <file>',
-      'settings file with probes, limits and what you accept (default: holdfast.yaml, if it exists)',
-    )
     .addOption(acceptFindingsFlag())
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
@@ -65,8 +60,8 @@ export function defineCommand(command: Command): void {
 }
 
 async function runAction(names: readonly string[], flags: RunFlags): Promise<void> {
-  const settings = loadSettings(flags.settings);
-  const { changes, ...options } = requestFromFlags(CHANGE_OPTIONS, flags, settings);
+  const { changes, ...options } = requestFromFlags(CHANGE_OPTIONS, flags);
+  const settings = loadSettings(options.settings, options.topology);
   const { cluster, shard } = options;
   const scenarios = selectedScenarioNames(names, flags.suite);
   if (flags.acceptFindings && (changes || flags.dryRun)) {
@@ -74,9 +69,8 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
       hint: 'run without it, and then: holdfast judge --accept',
     });
   }
-  const acceptor = flags.acceptFindings && createAcceptor(flags.settings);
-  const acceptFindings = acceptor?.entries ?? settings.acceptFindings;
-  const request = { ...options, scenarios, accept: settings.accept, acceptFindings };
+  const acceptor = flags.acceptFindings && createAcceptor(settings.file);
+  const request = { ...options, scenarios, acceptFindings: acceptor?.entries };
   if (cluster !== undefined) await attachOnFirstUse(cluster, settings);
   const progress = new TerminalProgress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {
@@ -92,7 +86,7 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
   if (flags.dryRun) {
     const shown = await preview(request, terminalProgressHooks(progress));
     for (const text of shown.selection) progress.note(text);
-    printPreview(shown, { ...flags, settings: settings.file });
+    printPreview(shown, flags);
     return;
   }
   const outcome = await runInterruptibly(progress, (signal) => {
@@ -102,7 +96,7 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
   printRunOutcome(outcome.folder, outcome.report, flags);
   for (const text of acceptOrOffer(outcome.result, flags, acceptor)) progress.note(text);
   // A shard sends no notification, because `holdfast merge-reports` sends one for the whole run.
-  const notify = shard ? [] : settings.notify;
+  const notify = shard ? [] : loadSettings(outcome.result.run.settings).notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
   if (outcome.failure) throw outcome.failure;
   process.exitCode = exitCodeOf(outcome.result);

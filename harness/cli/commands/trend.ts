@@ -1,5 +1,5 @@
 // holdfast trend: compares the newest run with earlier runs, or accepts it as the baseline, and updates the index page.
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import {
@@ -19,8 +19,10 @@ import { type Trend, computeTrend } from '../../report/trend/trend.ts';
 import { editableSettingsPath, replaceSettingsKey } from '../../run/options/settings-edit.ts';
 import { integerValueInRange } from '../../run/options/values.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
+import { isForeignFile, replaceFile } from '../../util/files.ts';
 import { pluralize } from '../../util/text.ts';
-import { acceptFlag, jsonFlag, flagParser } from '../flags/options.ts';
+import { acceptFlag, jsonFlag, flagParser, settingsFlag } from '../flags/options.ts';
+import { announceSettingsFile } from '../settings.ts';
 import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 
 /** This file holds the baseline that --accept would write. A CI job cannot commit, so it can publish this file as an artifact instead. */
@@ -51,6 +53,7 @@ interface TrendFlags {
   readonly last: number;
   readonly newest: number;
   readonly against?: string;
+  readonly settings?: string;
   readonly gate?: true;
   readonly accept?: true;
   readonly all?: true;
@@ -73,6 +76,7 @@ export function defineCommand(command: Command): void {
       1,
     )
     .option('--against <run>', 'compare with this run ID instead of the earlier runs and the baseline')
+    .addOption(settingsFlag('the baseline'))
     .option('--gate', 'exit with code 1 if there is a regression')
     .addOption(acceptFlag('regressions').conflicts(['gate', 'against']))
     .option('--all', 'also list the history of every measure')
@@ -83,8 +87,11 @@ export function defineCommand(command: Command): void {
 
 async function showTrend(flags: TrendFlags): Promise<void> {
   const { reports } = flags;
-  let baselines = readBaselines();
   const { results, unreadable, isNewestDamaged } = readRunHistory(reports);
+  const settings = announceSettingsFile(flags, results.at(-1)?.run.topologyFile);
+  let baselines = readBaselines(settings);
+  const index = join(reports, 'index.html');
+  const isIndexForeign = isForeignFile(index, /<title>holdfast: /);
   const trendRuns = withReferenceRuns(reports, results.map(toTrendRun));
   const trend = requireTrend(trendRuns, baselines, unreadable, flags);
   const [kind = ''] = trend.fresh.map(comparableRunKey);
@@ -107,15 +114,19 @@ async function showTrend(flags: TrendFlags): Promise<void> {
         (last) =>
           `Skipped ${pluralize(unreadable.length, 'run')} without a readable result. The last is ${last}`,
       ),
-    ...(flags.against === undefined ? writeBaselineOrProposal(trend, proposed, flags) : []),
+    ...(flags.against === undefined ? writeBaselineOrProposal(trend, proposed, settings, flags) : []),
+    ...(isIndexForeign
+      ? [`${index} is kept, because holdfast did not write it. holdfast serve shows the trend.`]
+      : []),
   ];
   if (flags.accept) baselines = proposed;
   saveReferenceRuns(reports, trendRuns);
   const { style } = await buildPageAssets();
-  writeFileSync(
-    join(reports, 'index.html'),
-    renderIndexPage(results, { style, unreadable, nights: trendRuns, baselines, isNewestDamaged }),
-  );
+  if (!isIndexForeign)
+    replaceFile(
+      index,
+      renderIndexPage(results, { style, unreadable, nights: trendRuns, baselines, isNewestDamaged }),
+    );
   printResult(flags.output, { ...trend, unreadable }, renderTrendText(trend, flags.all === true, notes));
   if (!flags.gate) return;
   if (trend.regressions.length > 0) process.exitCode = EXIT_CODES.fail;
@@ -129,6 +140,7 @@ async function showTrend(flags: TrendFlags): Promise<void> {
 function writeBaselineOrProposal(
   trend: Trend,
   proposed: Baselines,
+  settings: string | undefined,
   { accept, reports }: TrendFlags,
 ): string[] {
   const lost = trend.regressions.find(({ kind }) => kind === 'data');
@@ -138,18 +150,20 @@ function writeBaselineOrProposal(
     });
   }
   const proposal = join(reports, PROPOSED_BASELINE_FILE);
-  rmSync(proposal, { force: true });
+  const isForeign = isForeignFile(proposal, /^(baseline:|\S.*, Kubernetes )/);
+  if (!isForeign) rmSync(proposal, { force: true });
   if (lost) return ['Lost or wrong data cannot be accepted. Repair the cluster, and run the scenario again.'];
   const ofFindings = trend.regressions.some(({ kind }) => kind === 'finding') ? [FINDINGS_ADVICE] : [];
   if (accept) {
-    const path = editableSettingsPath();
+    const path = editableSettingsPath(settings);
     replaceSettingsKey(path, 'baseline', renderBaselinesYaml(proposed));
     const former = existsSync(FORMER_BASELINE_FILE)
       ? ` It replaces ${FORMER_BASELINE_FILE}, which you can delete.`
       : '';
     return [`Accepted this state in ${path}. Review the file and commit it.${former}`, ...ofFindings];
   }
-  writeFileSync(proposal, renderBaselinesYaml(proposed));
+  if (isForeign) return [`${proposal} is kept, because holdfast did not write it.`, ...ofFindings];
+  replaceFile(proposal, renderBaselinesYaml(proposed));
   const command = `holdfast trend --accept${reports === 'reports' ? '' : ` --reports ${reports}`}`;
   const how = `run "${command}", which puts ${proposal} into holdfast.yaml. Then commit that file.`;
   if (trend.regressions.some(({ kind }) => kind !== 'finding'))

@@ -1,10 +1,8 @@
 // holdfast watch: measures what the clients of a cluster see while the user or another tool changes the cluster.
 import type { Command } from 'commander';
-import { parseLimit } from '../../judge/limits.ts';
 import { exitCodeOf } from '../../judge/result.ts';
-import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import { kubeconfigOfLab } from '../../run/labs/named-lab.ts';
-import { WATCH_OPTIONS, type WatchRequest } from '../../run/options/options.ts';
+import { WATCH_OPTIONS } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';
 import { runWatch } from '../../run/watch.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';
@@ -22,6 +20,7 @@ interface WatchFlags extends ProgressFlags {
 
 const WATCH_HELP = `
 Needs nothing but a kubeconfig that works with kubectl, and changes nothing on the cluster, except with --writes and --from-nodes.
+A limit on api-access or api-write adds writes as dry runs, which store nothing, but need the right to create ConfigMaps.
 
 Exit code: that of your command, if it fails. Otherwise 0; 1 if a limit is broken or data was lost; 2 if a limit could not be
 judged, or after an unexpected error; 3 if the command line or a file is wrong; 4 if this machine or the cluster lacks a requirement.
@@ -37,7 +36,6 @@ export function defineCommand(command: Command): void {
   addFlags(command, WATCH_OPTIONS)
     .argument('[command...]', 'command to run meanwhile, after --')
     .option(CLUSTER_FLAG, 'watch the lab with this name or run ID, instead of a context')
-    .option('--settings <file>', 'probes and limits of your project (default: holdfast.yaml, if it exists)')
     .option('--verbose', 'print every event and check at the end')
     .addOption(jsonFlag('print result.json to stdout, and the output of the command to stderr'))
     .addHelpText('after', WATCH_HELP)
@@ -47,20 +45,17 @@ export function defineCommand(command: Command): void {
 async function watchCluster(during: readonly string[], flags: WatchFlags): Promise<void> {
   const { output, cluster: lab } = flags;
   const settings = loadSettings(flags.settings);
-  const measured = requestFromFlags(WATCH_OPTIONS, flags, settings);
-  const others = settings.limits.filter((limit) => !canWatchMeasureLimit(limit, measured));
-  const limits = settings.limits.filter((limit) => !others.includes(limit));
   // Use plain output if a command runs, because the live view would overwrite what the command prints.
   const progress = new TerminalProgress({ ...flags, plain: during.length > 0 || output !== undefined });
-  for (const limit of others) progress.note(`not judged, because this watch does not measure it: ${limit}`);
   // Through the variable, the user's command reaches the same lab.
   const kubeconfig =
     lab === undefined ? undefined : await kubeconfigOfLab(lab, (text) => progress.note(text));
   if (kubeconfig !== undefined) process.env['KUBECONFIG'] = kubeconfig;
   const request = {
-    ...requestFromFlags(WATCH_OPTIONS, flags, { ...settings, limits }),
+    ...requestFromFlags(WATCH_OPTIONS, flags),
     ...(kubeconfig !== undefined && { kubeconfig }),
-    ...(during.length > 0 && { during, toStderr: output !== undefined }),
+    // The command line as it was typed has the arguments of the user's command.
+    ...(during.length > 0 && { during, command: undefined, toStderr: output !== undefined }),
   };
   const outcome = await runInterruptibly(
     progress,
@@ -73,24 +68,9 @@ async function watchCluster(during: readonly string[], flags: WatchFlags): Promi
   const { exitCode = 0, result } = outcome;
   if (exitCode !== 0) progress.note(`${during[0] ?? ''} failed with exit code ${exitCode}`);
   const isDecided =
+    result.scenarios.some(({ limits }) => limits) ||
     Boolean(request.limits?.length) ||
     result.verdict === 'fail' ||
     (result.run.interrupted ?? result.cleanupFailures) !== undefined;
   process.exitCode = exitCode || (isDecided ? exitCodeOf(result) : 0);
-}
-
-/**
- * Whether this watch measures what the limit is about. holdfast.yaml can also have limits that need `holdfast run`, or a watch with other
- * flags.
- */
-function canWatchMeasureLimit(limit: string, { probes = [], writes, fromNodes }: WatchRequest): boolean {
-  const { subject, scenarios } = parseLimit(limit);
-  if (scenarios) return false;
-  if (subject === 'api-write') return writes === true;
-  if (subject === 'dns' || subject === 'service') return fromNodes === true;
-  return (
-    subject.startsWith('api') ||
-    subject === BYSTANDERS_LIMIT_SUBJECT ||
-    probes.some(({ name }) => name === subject)
-  );
 }

@@ -9,8 +9,9 @@ import type { OutputFormat } from '../terminal/outputs.ts';
  */
 const FLAGS_WITHOUT_ENV_VARIABLE = ['--yes-break', '--yes', '--accept', '--kubernetes', '--mirror'];
 
-/** HOLDFAST_CLUSTER and HOLDFAST_TOPOLOGY are meant for other commands. For example, `watch` reaches an attached cluster by its context. */
+/** HOLDFAST_ALL, HOLDFAST_CLUSTER and HOLDFAST_TOPOLOGY are meant for other commands. For example, `watch` reaches an attached cluster by its context. */
 const COMMAND_FLAGS_WITHOUT_ENV_VARIABLE = [
+  'down --all',
   'watch --cluster',
   'init --cluster',
   'lint --topology',

@@ -56,21 +56,11 @@ export function flagParser<T>(value: OptionValueType<T>): (argument: string, bef
   };
 }
 
-/**
- * Builds a request for the library from the parsed flags.
- * @param settings the content of holdfast.yaml; values from flags are appended to its lists
- */
-export function requestFromFlags<Table extends OptionTable>(
-  table: Table,
-  flags: object,
-  settings: object = {},
-): RequestOf<Table> {
+/** Builds a request for the library from the parsed flags. */
+export function requestFromFlags<Table extends OptionTable>(table: Table, flags: object): RequestOf<Table> {
   const entries = Object.entries(table).flatMap(([key, { flag }]) => {
     if (key === 'command') return [[key, Reflect.get(flags, key)]];
-    if (flag === undefined) return [];
-    const given: unknown = Reflect.get(flags, new Option(flag).attributeName());
-    const set: unknown = Reflect.get(settings, key);
-    return [[key, Array.isArray(set) ? set.concat(given ?? []) : given]];
+    return flag === undefined ? [] : [[key, Reflect.get(flags, new Option(flag).attributeName())]];
   });
   return Object.fromEntries(entries) as RequestOf<Table>;
 }
@@ -78,6 +68,11 @@ export function requestFromFlags<Table extends OptionTable>(
 /** @param what the things that the command judges, such as "findings" */
 export function acceptFlag(what: string): Option {
   return new Option('--accept', `accept today's ${what} in holdfast.yaml, so that only new ones fail`);
+}
+
+/** @param what the keys that the command reads */
+export function settingsFlag(what: string): Option {
+  return new Option('--settings <file>', `file with ${what} (default: the holdfast.yaml of the project)`);
 }
 
 /** The predecessor of --accept, which accepts only findings. */

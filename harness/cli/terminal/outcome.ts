@@ -15,7 +15,9 @@ export function printRunOutcome(folder: string, report: RunReport, { output, ver
     colors: process.stdout.isTTY && process.stdout.hasColors(),
     isBrief: !verbose,
   });
-  printResult(output, report.result, `${text}report: ${existsSync(page) ? page : folder}`);
+  // The only control characters in the report are its own colours.
+  if (!output) process.stdout.write(text);
+  printResult(output, report.result, `report: ${existsSync(page) ? page : folder}`);
   appendToGithubSummary(join(folder, 'report.md'));
 }
 

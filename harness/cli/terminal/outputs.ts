@@ -16,10 +16,13 @@ export interface ProgressFlags {
   readonly verbose?: true;
 }
 
+export function printText(text: string): void {
+  process.stdout.write(stripControlCharacters(text.endsWith('\n') ? text : `${text}\n`));
+}
+
 /** Prints the value to stdout, or the text if no format was given. */
 export function printResult(format: OutputFormat | undefined, value: unknown, text: string): void {
-  const output = format ? OUTPUT_SERIALIZERS[format](value) : text;
-  process.stdout.write(output.endsWith('\n') ? output : `${output}\n`);
+  printText(format ? OUTPUT_SERIALIZERS[format](value) : text);
 }
 
 /** Returns a function that writes a note to stderr, unless `quiet` is set. Commands without a progress display use it. */

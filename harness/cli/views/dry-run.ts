@@ -19,20 +19,15 @@ interface PreviewDisplayOptions {
   readonly output?: OutputFormat | undefined;
   /** Whether to show the commands for each host. */
   readonly verbose?: boolean | undefined;
-  /** The path of the settings file, which holds the project's limits and probes. */
-  readonly settings?: string | undefined;
 }
 
 export function printPreview(preview: RunPreview, display: PreviewDisplayOptions): void {
   printResult(display.output, runPreviewWithLegacyKeys(preview), renderPreview(preview, display));
 }
 
-export function renderPreview(
-  preview: RunPreview,
-  { verbose = false, settings }: PreviewDisplayOptions,
-): string {
+export function renderPreview(preview: RunPreview, { verbose = false }: PreviewDisplayOptions): string {
   const { cluster, scenarios } = preview;
-  const facts = previewSummaryRows(preview, settings).filter(([, text]) => text !== '');
+  const facts = previewSummaryRows(preview).filter(([, text]) => text !== '');
   const head = [
     `dry run on ${cluster}: no changes are made`,
     ...alignColumns(facts.map(([label, text]) => [`  ${label}`, text])),
@@ -51,10 +46,7 @@ export function renderPreview(
  * Returns the labelled facts at the top of a dry run, such as duration, hosts and worst outage. A fact that does not apply has an empty
  * text.
  */
-function previewSummaryRows(
-  preview: RunPreview,
-  settings: string | undefined,
-): readonly (readonly [label: string, text: string])[] {
+function previewSummaryRows(preview: RunPreview): readonly (readonly [label: string, text: string])[] {
   const { cluster, needsConsent: isAttached, roles, abortWhen, limits, load } = preview;
   const scenarios = preview.scenarios.filter(({ unavailable }) => unavailable === undefined);
   const faults = scenarios.flatMap((one) =>
@@ -99,7 +91,7 @@ function previewSummaryRows(
       'must keep',
       [...(scenarios.some((one) => !one.isDrill) ? ['what the design promises'] : []), ...own].join('; '),
     ],
-    ['settings', settings ?? ''],
+    ['settings', preview.settings ?? ''],
     ...(preview.overrides ?? []).map((text) => ['your files', text] as const),
     ['stops when', abortWhen.join(', ')],
     ['targets', roles],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Testbed } from '../../hosts/provider.ts';
 import type { Description } from '../../domain/description.ts';
 import { asError } from '../../util/errors.ts';
+import { stripControlCharacters } from '../../util/escape.ts';
 import { createSecretMasker } from '../../util/secrets.ts';
 import { logSourcesOnHost } from './program-logs.ts';
 
@@ -48,7 +49,8 @@ export async function collectHostLogs(
           ({ stdout }) => stdout,
           (thrown: unknown) => `not collected: ${asError(thrown).message}\n`,
         );
-        if (text !== '') await writeFile(join(hostFolder, file), withoutSecrets(text));
+        if (text !== '')
+          await writeFile(join(hostFolder, file), withoutSecrets(stripControlCharacters(text)));
       }
     }),
   );

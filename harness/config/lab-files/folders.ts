@@ -6,6 +6,7 @@ import type { UserFile, UserFiles } from '../../domain/topology/user-files.ts';
 import { asError, UsageError } from '../../util/errors.ts';
 import { isFolder } from '../folders.ts';
 import { stripTemplateExtension } from '../keepalived/keepalived-scripts.ts';
+import { FILL_IN, WITHHELD_LINE } from '../open-values.ts';
 
 /** A folder with one of these folders looks like the root of a host. */
 const ROOT_FOLDER_PATTERN = /^(etc|usr|opt|var|srv|root|home|lib|lib64|bin|sbin|data|run|tmp|mnt|boot)$/;
@@ -80,7 +81,19 @@ function listFiles(folder: string): readonly string[] {
 export function describeUserFile(path: string, base: string, root?: string): UserFile {
   const source = relative(base, path);
   const link = root === undefined ? undefined : linkOnHost(path, root);
-  return { source, digest: digestOf(readContent(path, source, link)), ...(link !== undefined && { link }) };
+  const read = readContent(path, source, link);
+  requireFilledIn(source, read);
+  return { source, digest: digestOf(read), ...(link !== undefined && { link }) };
+}
+
+/** A file without one of its lines would describe another design. */
+function requireFilledIn(source: string, { content }: UserFileContent): void {
+  const offset = content.indexOf(WITHHELD_LINE);
+  if (offset < 0) return;
+  const line = content.subarray(0, offset).toString().split('\n').length;
+  throw new UsageError(
+    `${source}:${line}: found ${FILL_IN}, expected the line of your cluster without its secrets`,
+  );
 }
 
 /** A relative link that leaves the root leads to another file of the repository, so the host gets a copy of that file. */

@@ -76,6 +76,19 @@ test('a file that .gitignore lists stays out without a repository too, and a com
   ]);
 });
 
+test('what a nested repository ignores stays out too', () => {
+  const { folder } = repository({
+    'sub/.gitignore': 'credentials/',
+    'sub/credentials/admin.conf': '',
+    'sub/site.yml': '',
+  });
+  for (const one of [folder, join(folder, 'sub')]) execFileSync('git', ['init', '--quiet', one]);
+  expect(filesOfProvision({ folder, commands: [] }).map(({ name }) => name)).toEqual([
+    'sub/.gitignore',
+    'sub/site.yml',
+  ]);
+});
+
 test('a link out of the folder brings what Git keeps there, and is refused if it leaves the repository', () => {
   const { folder } = repository({
     'infra/site.yml': '',

@@ -11,6 +11,7 @@ const RESOLVER_TIMEOUT_MS = 5_000;
 
 export const dnsAnswered = {
   name: 'dns-answered',
+  judgesSamples: true,
   question: 'Did the cluster DNS answer at least once within every resolver timeout?',
   limit: `at least one answer every ${formatVerdictTime(RESOLVER_TIMEOUT_MS)}`,
   judge(record) {

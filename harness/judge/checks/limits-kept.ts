@@ -1,6 +1,6 @@
 // Compares the measured outages and availability with the limits that the user has set.
 import { FULL_PROBE_PACE } from '../../domain/pace.ts';
-import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
+import { API_ACCESS_SUBJECT, BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { WATCH_STOPPED_DETAIL } from '../../record/workloads.ts';
 import {
@@ -36,6 +36,7 @@ export const limitsKept = {
   name: 'limits-kept',
   question: 'Were the limits kept that you set with --limit or in the scenario?',
   limit: 'the limits that you set',
+  judgesSamples: true,
   judge(record) {
     // The check of the writes applies a limit on the loss of data.
     const limits = limitsInForce(record).filter(({ kind }) => kind !== 'loss');
@@ -70,15 +71,23 @@ function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly Requirem
     return [
       { verdict: 'invalid', subject: 'other', explanation: `${limit.text}: no probe measured ${subject}.` },
     ];
-  return measured.flatMap((series): RequirementVerdict | RequirementVerdict[] => {
-    const { name: probe, capability } = series.definition;
-    const broken = describeFailureBeforeFault(record, series);
-    if (broken !== undefined)
-      return { verdict: 'invalid', subject: 'own', probe, explanation: `${capitalize(broken)}.` };
-    const judged =
-      kind === 'outage' ? judgeOutages(series, value, record) : [judgeAvailability(series, value, record)];
-    return judged.map((one) => ({ ...one, probe, subject: SUBJECT_BY_CAPABILITY[capability] }));
-  });
+  const lacksWrites =
+    subject === API_ACCESS_SUBJECT && !all.some(({ definition }) => definition.capability === 'api-write');
+  const explanation = `${limit.text}: not checked, because no write was tried.`;
+  const unchecked: RequirementVerdict[] = lacksWrites
+    ? [{ verdict: 'inconclusive', subject: 'api', explanation }]
+    : [];
+  return measured
+    .flatMap((series): RequirementVerdict | RequirementVerdict[] => {
+      const { name: probe, capability } = series.definition;
+      const broken = describeFailureBeforeFault(record, series);
+      if (broken !== undefined)
+        return { verdict: 'invalid', subject: 'own', probe, explanation: `${capitalize(broken)}.` };
+      const judged =
+        kind === 'outage' ? judgeOutages(series, value, record) : [judgeAvailability(series, value, record)];
+      return judged.map((one) => ({ ...one, probe, subject: SUBJECT_BY_CAPABILITY[capability] }));
+    })
+    .concat(unchecked);
 }
 
 /** Judges the bystanders by an outage limit. A limit of 0 allows no bystander at all, however quickly it recovers. */

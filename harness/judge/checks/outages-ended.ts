@@ -19,6 +19,7 @@ export const MAX_RETURN_MS = sumOfTermsMs(FALLBACK_LIMIT_TERMS);
 
 export const outagesEnded = {
   name: 'outages-ended',
+  judgesSamples: true,
   question: 'Did every outage of a client end?',
   limit: `every client works again within ${formatVerdictTime(MAX_RETURN_MS)} of the steady state`,
   judge: (record) =>

@@ -30,6 +30,7 @@ import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 
 export const outcomeAsExpected = {
   name: 'outcome-as-expected',
+  judgesSamples: true,
   question: 'Did the cluster behave as its design promises, under the faults and when they were healed?',
   limit: 'every capability fails or works as the design promises',
   judge(record) {

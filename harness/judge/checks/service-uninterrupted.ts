@@ -9,6 +9,7 @@ import { slowOrFailedControlSamples } from '../measurement/noise-problems.ts';
 
 export const serviceUninterrupted = {
   name: 'service-uninterrupted',
+  judgesSamples: true,
   question: 'Was every request to the workload answered, through every node port and from inside the pods?',
   limit: '0 failed requests',
   needs: ['workload'],

@@ -3,13 +3,14 @@ import { damageFromFaults } from '../../model/damage.ts';
 import { schedulingRecoveryMs } from '../../model/timers.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { MAX_PAUSE_MS } from '../../record/failure-groups.ts';
+import { pluralize } from '../../util/text.ts';
 import { shortenExplanation } from '../check.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { outageLimitMs } from '../limits.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
 import { deadlineEndMs } from '../promises/promise.ts';
 import type { ScenarioResult } from '../result.ts';
-import type { ProbeSeries } from '../scenario-view.ts';
+import { eventsOfType, type ProbeSeries } from '../scenario-view.ts';
 import { disruptionBetween, partialFailureShare, withoutEnd } from '../timelines/disruptions.ts';
 import { toClientOutage } from '../timelines/endings.ts';
 import { longestOutageOf } from '../timelines/series.ts';
@@ -55,6 +56,13 @@ export function impactOnSeries(series: ProbeSeries, set: JudgedFaults): ClientIm
     return { ...client, outcome, reason: shortenExplanation(violation), ...outageOfViolation(violation) };
   }
   const outage = worstOutage(series, set);
+  const discarded = eventsOfType(record.events, 'sample.discarded').filter(
+    (one) => one.probe === probe && one.atMs >= time.fromMs && one.atMs < time.toMs,
+  );
+  if (!outage && discarded.length > 0) {
+    const reason = `${pluralize(discarded.length, 'call')} failed while the test's process was blocked`;
+    return { ...client, outcome: 'unclear', reason, discarded: discarded.length };
+  }
   const atRepair = promises.findLast(({ part }) => part.phase.fromMs < (outage?.repairMs ?? set.repairMs));
   const judged = outcomeOf(outage, atRepair, set);
   const limit = outage

@@ -111,6 +111,12 @@ const clientImpactSchema = failureCostSchema
       .string()
       .optional()
       .describe("the probe that saw the worst; absent for an estimate from the cluster's state"),
+    discarded: z
+      .number()
+      .optional()
+      .describe(
+        'calls of a function probe that failed while its process was blocked, so that an outage is unknown',
+      ),
     userLimitMs: durationMsSchema
       .optional()
       .describe('your limit for an outage of this client; absent without one'),

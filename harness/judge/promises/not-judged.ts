@@ -10,7 +10,7 @@ import { clientName, isClientProbe } from '../impact/clients.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { limitAppliesTo } from '../limits.ts';
 import type { CheckResult } from '../result.ts';
-import { eventsOfType } from '../scenario-view.ts';
+import { eventsOfType, probeSeriesOf } from '../scenario-view.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
 import type { UnjudgedSubject } from './schema.ts';
 
@@ -29,6 +29,7 @@ export function listUnjudgedSubjects(
     .flatMap(unjudgedPromise);
   const all = [
     ...ofClients,
+    ...unannouncedSeries(record),
     ...unjudgedScheduling(record, promises),
     ...unjudgedNodes(record, checks),
     ...unjudgedSurvivorRequests(record),
@@ -38,6 +39,12 @@ export function listUnjudgedSubjects(
   return all
     .filter(({ what }, index) => all.findIndex((one) => one.what === what) === index)
     .filter(({ capability }) => !hasApi || !PARTS_OF_API.includes(capability));
+}
+
+function unannouncedSeries(record: ScenarioRecord): UnjudgedSubject[] {
+  const names = new Set(eventsOfType(record.events, 'sample').map(({ probe }) => probe));
+  for (const { definition } of probeSeriesOf(record)) names.delete(definition.name);
+  return [...names].map((what) => ({ what, why: 'the record has its samples, but not what they measure' }));
 }
 
 /**

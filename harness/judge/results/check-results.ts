@@ -2,10 +2,12 @@
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
+import { pluralize } from '../../util/text.ts';
 import { unlessTestAborted } from '../aborted-test.ts';
-import { type RequirementVerdict, invalid, type CheckJudgement } from '../check.ts';
+import { type RequirementVerdict, inconclusive, invalid, type CheckJudgement } from '../check.ts';
 import { resolveCheckNames, CHECKS_BY_NAME, DATA_CHECK_NAMES } from '../checks/index.ts';
 import { drillPlanOf } from '../drill/view.ts';
+import { worstCaseOf } from '../measurement/missing-samples.ts';
 import type { CheckResult } from '../result.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Doubt } from '../violations/acceptance.ts';
@@ -63,7 +65,7 @@ export function judgeChecks(record: ScenarioRecord): JudgedChecks {
 
 /** Runs one check. Empty if the record cannot answer the check's question. */
 export function judgeCheck(name: string, record: ScenarioRecord): readonly JudgedCheck[] {
-  const judgement = unlessTestAborted(record, name, runCheckSafely(name, record));
+  const judgement = unlessTestAborted(record, name, doubtingMissingSamples(name, record));
   if (!judgement) return [];
   const { subject = 'other', limit: usualLimit = 'unknown' } = CHECKS_BY_NAME.get(name) ?? {};
   const { verdict, measured, limit = usualLimit, explanation, summary, output } = judgement;
@@ -81,6 +83,22 @@ export function judgeCheck(name: string, record: ScenarioRecord): readonly Judge
     ...(output?.length && { output }),
   };
   return [{ result, breaches: breaches.filter((one) => one.verdict !== 'pass') }];
+}
+
+function doubtingMissingSamples(name: string, record: ScenarioRecord): CheckJudgement | undefined {
+  const judgement = runCheckSafely(name, record);
+  const worst =
+    judgement?.verdict === 'pass' && CHECKS_BY_NAME.get(name)?.judgesSamples && worstCaseOf(record);
+  const other = worst && runCheckSafely(name, worst.record);
+  if (!worst || !other || other.verdict === 'pass') return judgement;
+  const named =
+    other.breaches?.flatMap(({ verdict, probe }) => (verdict === 'pass' ? [] : (probe ?? []))) ?? [];
+  const { probe = '' } = worst.missing.find((one) => named.includes(one.probe)) ?? worst.missing[0] ?? {};
+  const count = pluralize(worst.missing.filter((one) => one.probe === probe).length, 'request');
+  return {
+    ...inconclusive(`${probe} lacks the outcome of ${count}, which could hide a broken limit.`),
+    ...(judgement.limit !== undefined && { limit: judgement.limit }),
+  };
 }
 
 /** A check that throws, or that this version of holdfast does not have, gets the verdict `invalid`. */

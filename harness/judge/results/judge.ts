@@ -222,6 +222,8 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
       holdfast: run.holdfast,
       rules: RULES_VERSION,
       topology: run.topology.name,
+      topologyFile: run.topologyFile,
+      settings: run.settings?.file,
       profile: run.profile,
       profileReason: run.profileReason,
       versions: run.topology.cluster.versions,

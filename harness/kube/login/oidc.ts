@@ -7,6 +7,7 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { parseDocument } from 'yaml';
 import { asError, EnvironmentError } from '../../util/errors.ts';
+import { replaceFile } from '../../util/files.ts';
 import { waitFor } from '../../util/wait.ts';
 
 /** The `auth-provider` section of a user in a kubeconfig. */
@@ -107,7 +108,7 @@ async function saveTokensToKubeconfig(file: string, user: string, tokens: OidcTo
     const index = users.findIndex(({ name }) => name === user);
     const path = ['users', index, 'user', 'auth-provider', 'config'];
     for (const [name, value] of Object.entries(tokens)) document.setIn([...path, name], value);
-    writeFileSync(file, document.toString({ lineWidth: 0 }));
+    replaceFile(file, document.toString({ lineWidth: 0 }));
   } finally {
     rmSync(lock, { force: true });
   }

@@ -138,7 +138,8 @@ export async function createOnNewHosts(
     await syncDisks(lab, signal);
     return { lab, steps: [{ name: 'hosts booted', ms: hostsMs }, ...steps] };
   } catch (thrown) {
-    if (!signal.aborted) await collectHostLogs(lab, logFolder);
+    // The lab must go even if the disk has no room for its logs.
+    if (!signal.aborted) await collectHostLogs(lab, logFolder).catch(() => undefined);
     await provider.destroy(runId);
     if (signal.aborted) throw thrown;
     const cause = thrown instanceof StepError ? thrown.cause : thrown;

@@ -1,5 +1,6 @@
 // Turns the files of a host into files for a lab: without secrets, and without what only the original host has.
 import { parse, stringify } from 'yaml';
+import { WITHHELD_LINE } from '../../config/open-values.ts';
 import type { TextFile } from './host-reader.ts';
 import type { CopyNotes } from './notes.ts';
 import type { FileKind, Redactor } from './redact.ts';
@@ -93,10 +94,10 @@ export function fileForLab(file: CollectedFile, redactor: Redactor, notes: CopyN
       kind === 'list' ? 'it holds more than addresses' : `line ${line} may contain a secret`,
       notes,
     );
-  noteRedaction(path, redacted, notes);
+  const text = withholdUnverified(path, redacted, notes);
   const [, interpreter] = /^#!.*\b(python|ruby|node|php)/.exec(file.text) ?? [];
   if (interpreter !== undefined) notes.leftOut(`${interpreter}, which ${path} needs`);
-  return [{ path, mode, text: adapt({ ...file, text: redacted.text }, notes) }];
+  return [{ path, mode, text: adapt({ ...file, text }, notes) }];
 }
 
 function adapt({ path, kind, mounts, text: original }: CollectedFile, notes: CopyNotes): string {
@@ -131,16 +132,24 @@ export function redactYaml(
   notes: CopyNotes,
 ): string {
   const redacted = redactor.redact({ kind: 'yaml', text: documents.map(formatKubernetesYaml).join('---\n') });
-  noteRedaction(path, redacted, notes);
-  return redacted.text;
+  return withholdUnverified(path, redacted, notes);
 }
 
 const MAX_LISTED_LINES = 30;
 
-function noteRedaction(path: string, { replaced, unverified }: RedactedText, notes: CopyNotes): void {
-  if (unverified.length > MAX_LISTED_LINES) notes.review(`${path}, the whole file`);
-  else if (unverified.length > 0) notes.review(`${path}:${unverified.join(',')}`);
+function withholdUnverified(
+  path: string,
+  { text, replaced, unverified }: RedactedText,
+  notes: CopyNotes,
+): string {
+  if (unverified.length > MAX_LISTED_LINES) notes.withheld(`${path}, ${unverified.length} lines`);
+  else if (unverified.length > 0) notes.withheld(`${path}:${unverified.join(',')}`);
   if (replaced.length > 0) notes.changed(`${path}:${replaced.join(',')} has placeholders instead of secrets`);
+  const numbers = new Set(unverified);
+  return text
+    .split('\n')
+    .map((line, index) => (numbers.has(index + 1) ? line.replace(/\S.*/s, WITHHELD_LINE) : line))
+    .join('\n');
 }
 
 const DEBIAN_ACCOUNTS = ['root', 'nobody', 'nogroup', 'haproxy', 'www-data', 'daemon'];

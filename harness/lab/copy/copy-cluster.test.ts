@@ -91,7 +91,7 @@ test('includes and scripts are followed, but data that a script reads is not', a
       own['/etc/keepalived/conf.d/more.conf'] =
         'global_defs {\n script_user checker\n startup_script /opt/alert.sh\n}\n';
       own['/etc/keepalived/check.sh'] =
-        '#!/bin/sh\n. "$(dirname "$0")/settings"\ncurl -u "ann:$P" -d "$(cat /etc/word)" $URL\n';
+        '#!/bin/sh\n. /etc/keepalived/settings\ncurl -u "ann:$P" -d "$(cat /etc/word)" $URL\n';
       own['/etc/keepalived/settings'] = 'P=hunter2\nURL=localhost\n';
       own['/etc/word'] = 'hunter3';
       own['/opt/alert.sh'] = '#!/bin/sh\nmailer login ann hunter4\n';
@@ -101,6 +101,13 @@ test('includes and scripts are followed, but data that a script reads is not', a
   expect(files['files/masters/opt/alert.sh']).toContain('did not copy');
   expect(files['files/masters/etc/sysusers.d/copy.conf']).toBe('u checker -\n');
   expect(notes).toMatch(/cp-1, cp-2, cp-3: \/etc\/word, because.*\/opt\/alert.sh, because line 2/s);
+});
+
+test('a line that is not known to be harmless is named, and the lab waits for it', async () => {
+  const copying = copy((_, masters) => {
+    for (const { files } of masters) files['/etc/keepalived/check.sh'] = '#!/bin/sh\nnotify ann hunter\n';
+  });
+  await expect(copying).rejects.toThrow('files/masters/etc/keepalived/check.sh:2: found FILL_IN');
 });
 
 test("HAProxy keeps its checks, its unit and its servers' names, but no certificate", async () => {

@@ -1,9 +1,9 @@
-// Collects what must be reviewed in a copy of a cluster, what the copy lacks, and where it differs from the original.
+// Collects what a copy of a cluster lacks, and where it differs from the original.
 import { toSingleLine } from '../../util/escape.ts';
 
 export interface CopyNotes {
-  /** Names lines that may still contain a secret. */
-  readonly review: (text: string) => void;
+  /** Names lines that were not written, because they may contain a secret. */
+  readonly withheld: (text: string) => void;
   readonly leftOut: (text: string) => void;
   readonly changed: (text: string) => void;
 }
@@ -11,7 +11,7 @@ export interface CopyNotes {
 type NoteKind = keyof CopyNotes;
 
 const HEADINGS: Readonly<Record<NoteKind, string>> = {
-  review: 'Review before you commit, because these lines may contain a secret',
+  withheld: 'Fill in these lines, which were not copied because they may contain a secret',
   leftOut: 'Not copied',
   changed: 'Changed',
 };
@@ -19,7 +19,7 @@ const HEADINGS: Readonly<Record<NoteKind, string>> = {
 export class CopyNoteList {
   /** Each text has the hosts that it is about. */
   readonly #notes = {
-    review: new Map<string, Set<string>>(),
+    withheld: new Map<string, Set<string>>(),
     leftOut: new Map<string, Set<string>>(),
     changed: new Map<string, Set<string>>(),
   };
@@ -30,12 +30,12 @@ export class CopyNoteList {
       const hosts = this.#notes[kind].get(text) ?? new Set();
       this.#notes[kind].set(text, host === undefined ? hosts : hosts.add(host));
     };
-    return { review: adder('review'), leftOut: adder('leftOut'), changed: adder('changed') };
+    return { withheld: adder('withheld'), leftOut: adder('leftOut'), changed: adder('changed') };
   }
 
   /** A note that is the same for several hosts appears once. */
   lines(): readonly string[] {
-    return (['review', 'leftOut', 'changed'] as const).flatMap((kind) => {
+    return (['withheld', 'leftOut', 'changed'] as const).flatMap((kind) => {
       const items = [...this.#notes[kind]].map(([text, hosts]) =>
         toSingleLine(hosts.size === 0 ? text : `${[...hosts].sort().join(', ')}: ${text}`),
       );

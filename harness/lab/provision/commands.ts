@@ -1,15 +1,17 @@
 // Runs one of the user's commands inside the lab: on the control machine, or as root on hosts.
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { stripVTControlCharacters } from 'node:util';
 import type { ProvisionCommand } from '../../domain/topology/provision.ts';
 import { type Host, shellQuote } from '../../hosts/host.ts';
 import type { DrillCommandEnded } from '../../record/events.ts';
 import { UsageError } from '../../util/errors.ts';
+import { stripControlCharacters } from '../../util/escape.ts';
+import { keepVariablesSecret } from '../../util/passed-secrets.ts';
 import { createSecretMasker } from '../../util/secrets.ts';
 import { lastWordsOf } from '../build/user-files/rejections.ts';
 import { AUTHORITY_VARIABLES, REPOSITORY_FOLDER } from './prepare.ts';
 import { quoteLogs } from './readiness.ts';
+import { hasEndedByReboot, isBootMark, PRINT_BOOT_MARK } from './reboot.ts';
 
 export interface CommandOptions {
   /** Such as "provision[0] (ansible-playbook)". */
@@ -57,6 +59,7 @@ function scriptOf({ run, variables, timeoutMs }: ProvisionCommand): string {
     timeoutMs === undefined ? '' : `timeout --kill-after 5 ${Math.max(1, Math.ceil(timeoutMs / 1000))} `;
   const first = shellQuote([run.trim().split(/\s+/)[0] ?? '']);
   return [
+    PRINT_BOOT_MARK,
     'export HOME=/root USER=root LOGNAME=root LANG=C.UTF-8 DEBIAN_FRONTEND=noninteractive',
     'export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:.',
     `export ${AUTHORITY_VARIABLES.join(' ')}`,
@@ -78,7 +81,7 @@ export async function streamCommand(
   { name, log, onLine, signal }: CommandOptions,
 ): Promise<CommandEnd> {
   const untilMs = performance.now() + (command.timeoutMs ?? Infinity);
-  const values = command.variables.flatMap((one) => (process.env[one] ?? '').split('\n')).filter(Boolean);
+  keepVariablesSecret(command.variables);
   const mask = createSecretMasker();
   const place = command.hosts ? ` on ${host.name}` : '';
   mkdirSync(dirname(log), { recursive: true });
@@ -87,10 +90,13 @@ export async function streamCommand(
   stream.write(scriptOf(command));
   const last: string[] = [];
   let task: string | undefined;
+  let mark: string | undefined;
   for await (const raw of stream.lines) {
-    const line = mask(
-      values.reduce((text, value) => text.replaceAll(value, '***'), stripVTControlCharacters(raw)),
-    );
+    if (mark === undefined && isBootMark(raw)) {
+      mark = raw;
+      continue;
+    }
+    const line = mask(stripControlCharacters(raw));
     appendFileSync(log, `${line}\n`);
     if (line.trim() === '') continue;
     last.push(line);
@@ -103,11 +109,12 @@ export async function streamCommand(
   }
   const { exitCode } = await stream.done;
   signal.throwIfAborted();
-  // Without an exit code, the command has rebooted its own host.
-  const hasRebooted =
-    command.hosts && /^\s*(sudo +)?(reboot|systemctl reboot|shutdown -r)/m.test(command.run);
-  if (exitCode === 0 || hasRebooted) return { end: 'succeeded', exitCode, lines: last };
-  const end = performance.now() >= untilMs ? 'timed out' : exitCode === undefined ? 'host lost' : 'failed';
+  const isLate = performance.now() >= untilMs;
+  const hasSucceeded =
+    exitCode === 0 ||
+    (command.hosts && !isLate && (await hasEndedByReboot(host, { mark, exitCode }, signal)));
+  if (hasSucceeded) return { end: 'succeeded', exitCode, lines: last };
+  const end = isLate ? 'timed out' : exitCode === undefined ? 'host lost' : 'failed';
   return { end, exitCode, lines: last };
 }
 

@@ -10,6 +10,7 @@ import type { Host } from '../../hosts/host.ts';
 import type { ControlMachine, Testbed } from '../../hosts/provider.ts';
 import { waitForSystemd } from '../../hosts/systemd.ts';
 import { briefErrorReason, UsageError } from '../../util/errors.ts';
+import { keepPassedSecret } from '../../util/passed-secrets.ts';
 import { runSteps, StepError, type StepDuration } from '../../util/steps.ts';
 import { copyImage, findMissingImages } from '../application/copy-images.ts';
 import { type ClusterCreationContext, firstMaster, runOnEachHost } from '../build/context.ts';
@@ -29,7 +30,8 @@ import { adoptCluster, type Adopted, loadTestImages } from './adopt.ts';
 import { withAdvice } from './advice.ts';
 import { nameOfCommand, runCommand } from './commands.ts';
 import { discoverLayout, type Layout } from './discover.ts';
-import { type ImageArchives, stageImages } from './own-images.ts';
+import { outputLogPath } from './output-log.ts';
+import { type ImageArchives, preloadWorkers, stageImages } from './own-images.ts';
 import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
 import { unreadyError } from './readiness.ts';
@@ -72,7 +74,8 @@ class Provisioning {
     const [layout] = await Promise.all([
       this.#step('hosts surveyed', HOUR_MS, async (context) => {
         await closeHostsToCommands(context);
-        return discoverLayout(context);
+        const [found] = await Promise.all([discoverLayout(context), isBlank && preloadWorkers(context)]);
+        return found;
       }),
       machine.close(),
     ]);
@@ -142,7 +145,7 @@ class Provisioning {
       const name = nameOfCommand(command, index);
       await this.#step(name, HOUR_MS + (command.timeoutMs ?? 0), async ({ lab, signal }) => {
         const onLine = (line: string): void => progress.output(name, line);
-        const options = { name, signal, onLine, log: join(logFolder, 'provision.log') };
+        const options = { name, signal, onLine, log: outputLogPath(join(logFolder, 'provision.log')) };
         for (const host of command.hosts?.map((one) => lab.host(one)) ?? [control])
           await runCommand(command, host, lab.hosts, options);
         // A command may have rebooted a host. Units that have failed are for the later checks to judge.
@@ -238,6 +241,7 @@ export async function makeProvisionedCluster(
   plan: ProvisionPlan,
   options: ProvisioningOptions,
 ): Promise<NewCluster> {
+  keepPassedSecret(plan, options.topology.hosts);
   let described: Testbed | undefined;
   const { lab, steps } = await createOnNewHosts(options, async (hosts) => {
     const context = { ...creationContext(hosts, options.profile, options), signal: options.signal };
@@ -245,7 +249,8 @@ export async function makeProvisionedCluster(
     try {
       await provisioning.build();
     } catch (thrown) {
-      await saveDownloads(options.runId, options.logFolder);
+      // A full disk must not hide the error.
+      await saveDownloads(options.runId, options.logFolder).catch(() => undefined);
       const cause = thrown instanceof StepError ? thrown.cause : thrown;
       if (!(cause instanceof UsageError)) throw thrown;
       throw withAdvice(cause, context.topology, provisioning.missedDownloads());

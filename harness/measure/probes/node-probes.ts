@@ -122,7 +122,7 @@ function curlProbeStream(
         },
         finish: (atMs, end) => {
           const how = { ordered: !end, reason: end?.text ?? 'stopped' };
-          journal.append({ type: 'probes.stopped', atMs, from: host.name, ...how });
+          journal.append({ type: 'probes.stopped', atMs, from: host.name, probe: probes[0]?.name, ...how });
         },
       };
     },

@@ -131,13 +131,21 @@ describe('a prober on a host that goes down', () => {
       { type: 'probes.started', atMs: 0, probes: definitions },
       {
         type: 'probes.stopped',
+        probe: 'a',
         atMs: 0,
         from: 'b.node',
         ordered: false,
         reason: 'prober ended by itself: ended by SIGKILL',
       },
       { type: 'probes.started', atMs: 0, probes: definitions },
-      { type: 'probes.stopped', atMs: 0, from: 'b.node', ordered: true, reason: 'stopped by the harness' },
+      {
+        type: 'probes.stopped',
+        probe: 'a',
+        atMs: 0,
+        from: 'b.node',
+        ordered: true,
+        reason: 'stopped by the harness',
+      },
     ]);
     expect(bench.noise().every(({ from }) => from === 'b.node')).toBe(true);
     expect(bench.host.pids.some(isAlive)).toBe(false);

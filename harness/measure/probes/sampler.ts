@@ -250,7 +250,15 @@ class ProberProcess {
       await this.#stream.close();
     }
     if (this.#isAnnounced) {
-      journal.append({ type: 'probes.stopped', atMs: clock.now(), ...this.#place(), ...end });
+      const place = this.#place();
+      const probe = place.from === undefined ? undefined : this.#options.definitions[0]?.name;
+      journal.append({
+        type: 'probes.stopped',
+        atMs: clock.now(),
+        ...place,
+        ...(probe && { probe }),
+        ...end,
+      });
     }
     return end.reason;
   }
@@ -265,7 +273,7 @@ class ProberProcess {
     }
     if (
       type === 'sample' &&
-      'probe' in seen &&
+      'ok' in seen &&
       this.#probesWithoutSample.delete(seen.probe) &&
       this.#probesWithoutSample.size === 0
     ) {

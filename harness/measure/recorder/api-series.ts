@@ -91,6 +91,30 @@ export async function discoverWatchedCluster(
   };
 }
 
+/**
+ * Returns a series of writes that pass authorization and admission, and store nothing.
+ * @throws EnvironmentError if these writes fail now
+ */
+export async function planDryRunWrites(
+  { server, config }: KubeconfigConnection,
+  { topology, pace }: WatchedCluster,
+): Promise<ProbeDefinition> {
+  const records = `/api/v1/namespaces/${server.namespace}/configmaps?dryRun=All`;
+  const [writer] = selectProbes({ topology, records }, { only: ['api-write'] }) as [ProbeDefinition];
+  const definition = scaleSeriesToPace(withKubeconfigLogin({ ...writer, task: 'dry-run' }, server), pace);
+  const problem = await findSeriesProblem(
+    definition,
+    parseTlsMaterial({ ...config, probes: [], maxDurationMs: 0 }),
+  );
+  if (problem === undefined) return definition;
+  throw new EnvironmentError(
+    `context ${server.context}: your limit covers writes, and a write as a dry run fails: ${problem}`,
+    {
+      hint: `holdfast needs the right to create ConfigMaps in the namespace ${server.namespace}; to judge only reads, limit api and api-read`,
+    },
+  );
+}
+
 /** Adapts an authenticated series to the user's kubeconfig: its login can expire, and the endpoint may have a TLS server name. */
 export function withKubeconfigLogin(
   series: ProbeDefinition,

@@ -142,3 +142,24 @@ test('failed samples reach the journal, and delay the next scenario', () => {
   expect(journal).toEqual([sampleAt(5, false), sampleAt(10, false), sampleAt(15)]);
   expect(windows.quietSinceMs).toBe(11);
 });
+
+test('two probers on one worker are both announced, until one of them stops', () => {
+  const on = (name: string) =>
+    ({ type: 'probes.started', atMs: 1, probes: [{ name, from: 'w1' }] }) as unknown as JournalEvent;
+  const { windows, journal } = measuring(on('api-from-w1'), on('service-from-w1'));
+  const announced = () =>
+    journal.splice(0).flatMap((one) => (one.type === 'probes.started' ? one.probes[0]?.name : []));
+  windows.open(10);
+  expect(announced()).toEqual(['api-from-w1', 'service-from-w1']);
+  windows.append({
+    type: 'probes.stopped',
+    atMs: 11,
+    from: 'w1',
+    probe: 'api-from-w1',
+    ordered: false,
+    reason: 'lost',
+  });
+  windows.close(20);
+  windows.open(30);
+  expect(announced()).toEqual(['service-from-w1']);
+});

@@ -96,9 +96,9 @@ function disturbsBaseline(event: JournalEvent): boolean {
 function lastingStateKey(event: JournalEvent): readonly [subject: string, isOver: boolean] | undefined {
   switch (event.type) {
     case 'probes.started':
-      return [`probes ${proberHostOf(event) ?? ''}`, false];
+      return [proberKey(proberHostOf(event), event.probes[0]?.name), false];
     case 'probes.stopped':
-      return [`probes ${event.from ?? ''}`, true];
+      return [proberKey(event.from, event.probe), true];
     case 'vip.address':
       return [`address ${event.host}`, event.source === 'lost'];
     case 'arp.entry':
@@ -128,6 +128,11 @@ function lastingStateKey(event: JournalEvent): readonly [subject: string, isOver
     default:
       return undefined;
   }
+}
+
+/** A worker can have a prober in a pod and one on the host. The observer has only one, whose series change. */
+function proberKey(host: string | undefined, firstSeries: string | undefined): string {
+  return host === undefined ? 'probes' : `probes ${host} ${firstSeries}`;
 }
 
 function proberHostOf({ probes }: Extract<JournalEvent, { type: 'probes.started' }>): string | undefined {

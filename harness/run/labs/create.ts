@@ -21,6 +21,7 @@ import { requireValidOptions } from '../options/request.ts';
 import { openProviders } from '../testbeds/find.ts';
 import { openLabFacts } from '../testbeds/lab-facts.ts';
 import { claimTestbed, findAndClaimTestbed, releaseTestbed } from '../testbeds/leases.ts';
+import { markAsKept, recordOwner, removeTestbed } from '../testbeds/owners.ts';
 import { openLabAccess } from './access/kubeconfig.ts';
 import { loadTopologyApplication, installApplicationInLab } from './application.ts';
 import { requireCapacity } from './capacity.ts';
@@ -73,16 +74,21 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
     const provider = await build.openProvider(phase, signal);
     const runId = newRunId(new Date());
     await claimTestbed(runId);
+    await recordOwner(runId, provider.name, request.topology);
     const logFolder = join(stateDirectory(), 'failed-clusters', runId);
     const options = { provider, topology: plan, runId, signal, logFolder, sequential, fresh };
     const startedAt = performance.now();
     const made = await phase('cluster', (progress) =>
       build.make({ ...options, progress, ...(instance !== undefined && { instance }) }),
-    );
+    ).catch(async (thrown: unknown) => {
+      await removeTestbed(provider, runId).catch(() => undefined);
+      throw thrown;
+    });
     return { ...made, totalMs: performance.now() - startedAt };
   };
   const { lab, ...built } = idle ? { lab: idle, steps: [], totalMs: 0 } : await buildLab();
   try {
+    markAsKept(lab.descriptor.runId);
     const untested = describeUntested(lab.descriptor.topology);
     if (untested !== undefined) note(untested);
     const [kubeconfig, survey] = await Promise.all([

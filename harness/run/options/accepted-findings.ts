@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { z } from 'zod';
 import { LocatedYaml } from '../../config/located-yaml.ts';
-import { findSettingsFile } from '../../config/settings-path.ts';
+import { findSettingsFile } from '../../config/project.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { LINT_RULES } from '../../lint/index.ts';
@@ -30,7 +30,7 @@ export function loadAcceptedWeaknesses(path?: string): readonly AcceptedWeakness
 }
 
 /**
- * @param path the settings file; by default the one in the current folder, if it exists
+ * @param path the settings file; by default the project's, if it has one
  * @throws UsageError that lists every problem with its file, line and column
  */
 function loadAcceptEntries(path = findSettingsFile()): AcceptEntries | undefined {

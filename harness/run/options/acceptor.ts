@@ -28,7 +28,7 @@ export interface Acceptor {
 }
 
 /**
- * @param settings the settings file; by default the one in the current folder, which is created if necessary
+ * @param settings the settings file; by default the project's, or else a new one in the current folder
  * @throws UsageError if that file is invalid, or is not a settings file
  */
 export function createAcceptor(settings?: string, now = new Date()): Acceptor {

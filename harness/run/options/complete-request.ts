@@ -17,7 +17,7 @@ import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';
 import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import type { DesignChange } from '../../record/design-change.ts';
-import type { ProbeDefinition, Shard, ShardOfRun } from '../../record/events.ts';
+import type { ProbeDefinition, SettingsOfRun, Shard, ShardOfRun } from '../../record/events.ts';
 import { assumedRolesFromTopology } from '../../scenario/assumed-roles.ts';
 import {
   loadScenario,
@@ -39,6 +39,8 @@ import { findNamedCluster } from '../testbeds/find.ts';
 import { adaptScenariosToDesign } from './adapt-suite.ts';
 import { DEFAULT_REPORTS_FOLDER, RUN_OPTIONS, type RunRequest, SAFETY_OPTIONS } from './options.ts';
 import { equivalentCommandLine, pickOptions, requireValidOptions } from './request.ts';
+import { loadSettings } from './settings-file.ts';
+import { withSettings } from './with-settings.ts';
 
 /** A run request with all defaults filled in, and all names resolved. */
 export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load' | 'shard'> {
@@ -58,6 +60,7 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   readonly lab?: TestbedDescriptor;
   /** The name or the path from which the topology of a lab was read. */
   readonly topologySource?: string | undefined;
+  readonly settingsOfRun?: SettingsOfRun;
   readonly seed: number;
   readonly safety: SafetyPolicy;
   readonly ownProbes: readonly ProbeDefinition[];
@@ -100,7 +103,15 @@ export async function resolveRunRequest(
   const found = cluster === undefined ? undefined : await findNamedCluster(cluster, note);
   const lab = found?.descriptor.topology.cluster.isLab ? await resolveNamedLab(found, request) : undefined;
   const attached = lab ? undefined : found?.descriptor;
-  const whole = await fillRequestDefaults(request, attached, lab, isPreview);
+  const settings = loadSettings(request.settings, lab?.topologySource ?? request.topology);
+  const command = request.command ?? equivalentCommandLine(['run', ...names], RUN_OPTIONS, request);
+  const whole = await fillRequestDefaults(
+    { ...withSettings(request, settings), command },
+    attached,
+    lab,
+    isPreview,
+  );
+  if (settings.file !== undefined && !isPreview) note(`settings: ${settings.file}`);
   const isSelected = attached && (names.length === 0 || names.includes(ALL_SCENARIOS_SUITE));
   const selected = isSelected
     ? await dropImpossibleScenarios(names.length === 0 ? await substituteImpossibleScenarios(whole) : whole)
@@ -115,7 +126,7 @@ function limitToShard(whole: ResolvedRunRequest, shard: Shard | undefined): Reso
 }
 
 async function fillRequestDefaults(
-  request: RunRequest,
+  request: RunRequest & Pick<ResolvedRunRequest, 'command'>,
   attached: TestbedDescriptor | undefined,
   lab: NamedLab | undefined,
   isPreview: boolean,
@@ -163,7 +174,6 @@ async function fillRequestDefaults(
     ownProbes,
     load,
     reports,
-    command: request.command ?? equivalentCommandLine(['run', ...scenarios], RUN_OPTIONS, request),
     selection: [],
     warnings: [...warnings, ...ofLimits, ...build.notes, ...notes],
   };

@@ -1,6 +1,5 @@
 // The options of the commands that create, break or measure a cluster. Each entry defines a key of the library's request, a flag with its
-// help text and environment variable, and how the option appears in "Reproduce this run". If holdfast.yaml has a list with the same key,
-// its entries come before those of the flag.
+// help text and environment variable, and how the option appears in "Reproduce this run".
 import { SETTING_NAMES } from '../../domain/topology/settings.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
@@ -155,6 +154,11 @@ export const SAFETY_OPTIONS = {
 };
 
 const PROBE_OPTIONS = {
+  settings: defineOption(
+    '--settings <file>',
+    TEXT_VALUE,
+    'file with probes, limits and what you accept (default: the holdfast.yaml of the project)',
+  ),
   intervalMs: defineOption(
     '--interval <duration>',
     durationUpTo('10s', '20ms'),
@@ -189,9 +193,9 @@ export const RUN_OPTIONS = {
   ...LAB_OPTIONS,
   keep: defineOption('--keep', BOOLEAN_VALUE, 'keep the cluster running afterwards'),
   ...PROBE_OPTIONS,
-  /** Accepted violations, which do not fail the run. The command line reads them from holdfast.yaml. */
+  /** Accepted violations, which do not fail the run, beside those of holdfast.yaml. */
   accept: WEAKNESS_LIST_VALUE,
-  /** Findings that do not fail a run on a lab with your files. The command line reads them from holdfast.yaml. */
+  /** Findings that do not fail a run on a lab with your files, beside those of holdfast.yaml. */
   acceptFindings: FINDING_LIST_VALUE,
   load: defineOption(
     '--load <level>',

@@ -1,21 +1,22 @@
 // Writes to holdfast.yaml, and keeps the user's comments and layout.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, isMap, isNode, isScalar, isSeq, parseDocument, stringify } from 'yaml';
-import { findSettingsFile, SETTINGS_FILE } from '../../config/settings-path.ts';
+import { findSettingsFile, SETTINGS_FILE } from '../../config/project.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { UsageError } from '../../util/errors.ts';
+import { replaceFile } from '../../util/files.ts';
 import { isTopologyOrInventory } from './settings-file.ts';
 
 /**
- * @param settings the value of --settings; by default the file in the current folder, which need not exist yet
+ * @param settings the value of --settings; by default the project's file, or else a new one in the current folder
  * @throws UsageError if that file is not a settings file
  */
 export function editableSettingsPath(settings?: string): string {
   const path = settings ?? findSettingsFile() ?? SETTINGS_FILE;
   if (!existsSync(path) || !isTopologyOrInventory(readUserFile(path))) return path;
   throw new UsageError(`--accept: ${path} is a topology or an inventory, not a settings file`, {
-    hint: settings === undefined ? 'rename it' : 'name your settings file with --settings',
+    hint: 'rename it, or name your settings file with --settings',
   });
 }
 
@@ -64,14 +65,25 @@ function editSettings(path: string, edit: (text: string, document: Document) => 
     const parsed = parseDocument(edited);
     const isSame = parsed.errors.length === 0 && isDeepStrictEqual(parsed.toJS(), document.toJS());
     const text = isSame ? edited : document.toString({ lineWidth: 0 });
-    const hasCrlf = exists && readFileSync(path).includes('\r\n');
-    writeFileSync(path, hasCrlf ? text.replaceAll('\n', '\r\n') : text);
+    replaceFile(path, withOldBytes(text, before, exists ? readFileSync(path) : Buffer.alloc(0)));
   } catch (cause) {
     throw new UsageError(`--accept: cannot write ${path}`, {
       cause,
-      hint: 'check the permissions of the file and its folder',
+      hint: 'the file is unchanged; check the free space, and the permissions of the file and its folder',
     });
   }
+}
+
+/** A line that has not changed keeps its bytes, so that a comment in another encoding survives. UTF-16 becomes UTF-8. */
+function withOldBytes(text: string, before: string, bytes: Buffer): Buffer {
+  const oldLines = bytes.includes(0) ? [] : bytes.toString('latin1').split(/\r\n?|\n/);
+  const known = new Map(before.split('\n').map((line, index) => [line, oldLines[index]]));
+  const lines = text.split('\n').map((line) => {
+    const old = line === '' ? '' : known.get(line);
+    if (old === undefined && line.includes('\uFFFD')) throw new Error('it is not in UTF-8');
+    return old ?? Buffer.from(line).toString('latin1');
+  });
+  return Buffer.from(lines.join(bytes.includes('\r') ? '\r\n' : '\n'), 'latin1');
 }
 
 function withParagraph(text: string, paragraph: string): string {

@@ -9,7 +9,7 @@ import {
   inventorySchema,
 } from '../../cluster/survey/inventory.ts';
 import { LocatedYaml } from '../../config/located-yaml.ts';
-import { findSettingsFile } from '../../config/settings-path.ts';
+import { findSettingsFile } from '../../config/project.ts';
 import { readUserFile } from '../../config/user-file.ts';
 import { isMapping, parseYaml, withoutKeys } from '../../config/yaml-documents.ts';
 import type { AcceptedFinding } from '../../domain/finding.ts';
@@ -144,17 +144,26 @@ export function settingsJsonSchema(): z.core.JSONSchema.JSONSchema {
 const EMPTY_SETTINGS: ProjectSettings = { clusters: {}, probes: [], limits: [], notify: [] };
 
 /**
- * @param path the settings file; by default holdfast.yaml in the current folder, unless that file is a topology or an inventory
+ * @param path the settings file; by default the project's holdfast.yaml, unless that file is a topology or an inventory
  * @throws UsageError that lists every problem with its file, line and column
  */
-export function loadSettings(path?: string): ProjectSettings {
-  const name = path ?? findSettingsFile();
+export function loadSettings(path?: string, topology?: string): ProjectSettings {
+  const name = path ?? findSettingsFile(topology);
   if (name === undefined) return EMPTY_SETTINGS;
   if (!existsSync(name)) throw new UsageError(`no settings file ${name}`);
   const yaml = readUserFile(name, 'settings file');
   return path === undefined && isTopologyOrInventory(yaml)
     ? EMPTY_SETTINGS
     : { ...parseSettings(yaml, name), file: name };
+}
+
+/**
+ * Reads only the limits, so that it needs none of the variables that the other keys refer to.
+ * @throws UsageError as `loadSettings` does
+ */
+export function loadLimits(path: string): readonly string[] {
+  const yaml = readUserFile(path, 'settings file');
+  return isTopologyOrInventory(yaml) ? [] : parseSettings(yaml, path, 'limits').limits;
 }
 
 /** Detects a topology or an inventory, because users may name such a file holdfast.yaml too. */
@@ -165,12 +174,26 @@ export function isTopologyOrInventory(yaml: string): boolean {
   return keys.includes('hosts') || keys.every((key) => key in topologySchema.shape);
 }
 
-export function parseSettings(yaml: string, fileName: string): ProjectSettings {
+function clustersOf(
+  data: z.infer<typeof settingsSchema>,
+  folder: string,
+  problems: TopologyProblem[],
+): ProjectSettings['clusters'] {
+  const clusters = Object.entries(data.clusters ?? {}).map(([name, inventory]) => {
+    for (const { path, text } of inventoryProblems(inventory))
+      problems.push({ path: ['clusters', name, ...path], text });
+    return [name, inventoryFromFileData(expandEnvironmentVariables(inventory), name, folder)] as const;
+  });
+  return Object.fromEntries(clusters);
+}
+
+export function parseSettings(yaml: string, fileName: string, only?: 'limits'): ProjectSettings {
   const file = new LocatedYaml(yaml, fileName, {
     what: 'settings file',
     hint: 'see docs/settings.md for an example',
   });
-  const problems = [...unsetVariableProblems(file.value, []), ...file.problems(settingsSchema)];
+  const unset = unsetVariableProblems(file.value, []).filter(({ path: [key] }) => key === (only ?? key));
+  const problems = [...unset, ...file.problems(settingsSchema)];
   // The invalid entries are removed and the rest is checked further, so that a single error message lists every mistake.
   const validPart = settingsSchema.safeParse(problems.reduce(withoutInvalidEntry, file.value));
   if (!validPart.success) throw file.unusable(problems);
@@ -184,6 +207,17 @@ export function parseSettings(yaml: string, fileName: string): ProjectSettings {
       return [];
     }
   };
+  const written = Object.entries(data.limits ?? {}).flatMap(([what, value]) =>
+    readOrRecordProblem(
+      ['limits', what],
+      () => parseLimit(limitOfEntry([what, expandEnvVariables(String(value))])).text,
+    ),
+  );
+  const hasLimit = (name: string): boolean => written.some((limit) => limit.startsWith(`${name} `));
+  const queriesWithoutLimit = Object.keys(data.prometheus?.queries ?? {}).filter((name) => !hasLimit(name));
+  const limits = [...written, ...queriesWithoutLimit.map((name) => `${name} outage 0s`)];
+  if (only && problems.length > 0) throw file.unusable(problems);
+  if (only) return { ...EMPTY_SETTINGS, limits };
   const probes = [
     ...Object.entries(data.probes ?? {}).flatMap(([name, { every, timeout, ca, ...rest }]) =>
       readOrRecordProblem(['probes', name], () =>
@@ -200,24 +234,12 @@ export function parseSettings(yaml: string, fileName: string): ProjectSettings {
       readOrRecordProblem(['prometheus', 'queries', query.name], () => defineUserProbe(query)),
     ),
   ];
-  const limits = Object.entries(data.limits ?? {}).flatMap(([what, value]) =>
-    readOrRecordProblem(
-      ['limits', what],
-      () => parseLimit(limitOfEntry([what, expandEnvVariables(String(value))])).text,
-    ),
-  );
-  const hasLimit = (name: string): boolean => limits.some((limit) => limit.startsWith(`${name} `));
-  const queriesWithoutLimit = Object.keys(data.prometheus?.queries ?? {}).filter((name) => !hasLimit(name));
-  const clusters = Object.entries(data.clusters ?? {}).map(([name, inventory]) => {
-    for (const { path, text } of inventoryProblems(inventory))
-      problems.push({ path: ['clusters', name, ...path], text });
-    return [name, inventoryFromFileData(expandEnvironmentVariables(inventory), name, folder)] as const;
-  });
+  const clusters = clustersOf(data, folder, problems);
   if (problems.length > 0) throw file.unusable(problems);
   return {
-    clusters: Object.fromEntries(clusters),
+    clusters,
     probes,
-    limits: [...limits, ...queriesWithoutLimit.map((name) => `${name} outage 0s`)],
+    limits,
     notify: (data.notify ?? []).map((one) => ({ format: 'json', when: 'always', ...one })),
     ...(data.accept && {
       accept: acceptedWeaknessesIn(data.accept),

@@ -23,6 +23,7 @@ import { clusterNameSchema } from '../../domain/topology/schema.ts';
 import { asError, EnvironmentError, UsageError } from '../../util/errors.ts';
 import { PACKAGE_JSON } from '../../util/version.ts';
 import { isAttached } from '../testbeds/find.ts';
+import { recordAttached } from '../testbeds/owners.ts';
 import { createAccessNamespace, createAccessObject } from './access-namespace.ts';
 import { type PodCommand, runInPod } from './command-in-pod.ts';
 import {
@@ -191,7 +192,9 @@ export class PodAccess {
     const { client, plan, record } = this.#state;
     await createAccessNamespace(client, namespace, signal);
     this.#hasNamespace = true;
-    if (hasPersistentPods(plan)) writePodsRecord(record);
+    if (!hasPersistentPods(plan)) return;
+    recordAttached(record.cluster, 'pods');
+    writePodsRecord(record);
   }
 
   /**

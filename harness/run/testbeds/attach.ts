@@ -17,6 +17,7 @@ import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { describeClusterWithDefects } from '../defects.ts';
 import { readPodsRecords } from '../pods/records.ts';
 import { withTestbed } from './find.ts';
+import { recordAttached } from './owners.ts';
 
 /** @param openAccess called before holdfast connects to the hosts, to set up the access through pods */
 export async function registerExistingCluster(
@@ -58,6 +59,7 @@ export async function registerExistingCluster(
     createdAt: new Date().toISOString(),
     topology: discovery.topology,
   };
+  recordAttached(runId, provider.name);
   await provider.adopt(descriptor);
   if (isAttachedThroughPods(inventory)) await makePodAccessPermanent(reached.hosts);
   const notChecked: string[] = [];

@@ -6,7 +6,7 @@ import { ensureGateway } from '../../lab/gateway/start.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
 import { explainError } from '../../util/errors.ts';
 import type { ExperimentFrame } from '../experiment.ts';
-import { closeLabAccess, openLabAccess } from '../labs/access/kubeconfig.ts';
+import { openLabAccess } from '../labs/access/kubeconfig.ts';
 import { requireCapacity } from '../labs/capacity.ts';
 import { findIdleCluster } from '../labs/idle-cluster.ts';
 import { keptLabNote, readLabUse, recordLabUse } from '../labs/lab-use.ts';
@@ -18,6 +18,7 @@ import {
 } from '../options/complete-request.ts';
 import { scenarioName } from '../../scenario/files.ts';
 import { findAndClaimTestbed, claimTestbed, requireTestbedsUnused } from './leases.ts';
+import { hasDied, markAsKept, readOwners, recordOwner, removeTestbed } from './owners.ts';
 
 interface TestbedRequestContext extends ExperimentFrame {
   readonly request: ResolvedRunRequest;
@@ -36,15 +37,23 @@ async function findReusableTestbed(
   return fresh || isOnOwnLab ? undefined : findIdleCluster(provider, topology, build.name, note);
 }
 
-/** @returns the cluster, and the request as it is for that cluster */
+interface ObtainedTestbed {
+  readonly testbed: Testbed;
+  /** The request as it is for that cluster. */
+  readonly request: ResolvedRunRequest;
+  /** Handles a mistake in the application or its probes, and keeps the lab for the next attempt. CI has no next attempt. */
+  readonly keepLabAndThrow: (thrown: unknown) => Promise<never>;
+}
+
 export async function obtainTestbedForRun(
   context: TestbedRequestContext,
   provider: Provider,
-): Promise<{ readonly testbed: Testbed; readonly request: ResolvedRunRequest }> {
+): Promise<ObtainedTestbed> {
   const { signal, journal, clock, note } = context;
   const idle = await findAndClaimTestbed(signal, () => findReusableTestbed(context, provider));
   const testbed = idle ?? (await createLab(context, provider));
   const { descriptor } = testbed;
+  const keepLabAndThrow = await registerLabRemoval(context, testbed, provider);
   const request = await withBuiltTopology(context.request, descriptor.topology);
   const isAdapted = request !== context.request;
   const plan = isAdapted && {
@@ -62,7 +71,7 @@ export async function obtainTestbedForRun(
       signal,
     );
   for (const text of isAdapted ? request.selection : []) note(text);
-  return { testbed, request };
+  return { testbed, request, keepLabAndThrow };
 }
 
 async function createLab(
@@ -70,9 +79,15 @@ async function createLab(
   provider: Provider,
 ): Promise<Testbed> {
   const { topology, build, instance } = request;
-  await makeRoomForLab(provider, topology, { note, signal, command: request.command });
+  await makeRoomForLab(provider, topology, {
+    note,
+    signal,
+    command: request.command,
+    spares: request.isOnOwnLab,
+  });
   if (!request.force) await requireCapacity(providerDefinition(provider.name), topology);
   await claimTestbed(folder.id);
+  await recordOwner(folder.id, provider.name, request.topologySource);
   const { lab } = await phase('cluster', (progress) =>
     build.make({
       provider,
@@ -84,7 +99,11 @@ async function createLab(
       logFolder: join(folder.path, 'hosts'),
       ...(instance !== undefined && { instance }),
     }),
-  );
+  ).catch(async (thrown: unknown) => {
+    // If this fails too, the record stays, so that the next run tries again.
+    await removeTestbed(provider, folder.id).catch(() => undefined);
+    throw thrown;
+  });
   return lab;
 }
 
@@ -104,29 +123,30 @@ export function registerDownloadRecord(
   atEnd({ name: 'the record of downloads', work });
 }
 
-/**
- * Registers the removal of a lab that exists only for this run.
- * @returns a handler for mistakes in the application or its probes, which keeps the lab for the next attempt. CI has no next attempt.
- */
-export async function registerLabRemoval(
+/** Registers the removal of a lab that exists only for this run, or for one that has died. */
+async function registerLabRemoval(
   { request, folder, atEnd, signal, note }: TestbedRequestContext,
   lab: Testbed,
   provider: Provider,
-): Promise<(thrown: unknown) => Promise<never>> {
+): Promise<ObtainedTestbed['keepLabAndThrow']> {
   const { runId, topology } = lab.descriptor;
   const wasKept =
     topology.application !== undefined &&
     !request.lab &&
     (await readLabUse(lab).catch(() => undefined))?.isTemporary === true;
-  const isTemporary = !request.keep && (runId === folder.id || wasKept);
-  const work = (): Promise<void> => provider.destroy(runId).then(() => closeLabAccess(runId));
+  const owner = readOwners().find(({ id }) => id === runId);
+  const isOrphan = owner !== undefined && !request.lab && (await hasDied(owner));
+  const isTemporary = !request.keep && (runId === folder.id || wasKept || isOrphan);
+  const work = (): Promise<unknown> => removeTestbed(provider, runId);
   const cancelRemoval = isTemporary ? atEnd({ name: 'removing the cluster', what: 'lab', work }) : undefined;
+  if (request.keep) markAsKept(runId);
   await recordLabUse(lab, request.topologySource);
   if (request.drills && !isTemporary)
     note(`no run can use the lab ${runId} after its drill; holdfast down removes it`);
   const keep = async (): Promise<void> => {
     await recordLabUse(lab, request.topologySource, isTemporary);
     note(keptLabNote(await openLabAccess(lab)));
+    markAsKept(runId);
     cancelRemoval?.();
   };
   return async (thrown) => {

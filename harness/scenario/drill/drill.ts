@@ -7,9 +7,11 @@ import type { Testbed } from '../../hosts/provider.ts';
 import type { Examinations } from '../../judge/drill/whole.ts';
 import { parseLimit } from '../../judge/limits.ts';
 import { removeCreationMarker } from '../../lab/build/marker.ts';
+import { outputLogPath } from '../../lab/provision/output-log.ts';
 import { Workshop } from '../../lab/provision/workshop.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
 import type { ClusterExamined, DrillStage } from '../../record/events.ts';
+import { keepPassedSecret } from '../../util/passed-secrets.ts';
 import { runCommandChecks } from '../command-checks.ts';
 import type { ExecuteScenarioOptions } from '../context.ts';
 import { waitForOpenOutages } from '../early-end.ts';
@@ -47,6 +49,7 @@ export class Drill {
     const witnesses = new Witnesses(expected);
     const drill = new Drill(options, { recorder, clock, signal, cluster, expected, without, witnesses });
     if (!runbook) return drill;
+    keepPassedSecret({ folder: runbook.folder, commands: runbook.steps }, testbed.hosts);
     await removeCreationMarker(testbed);
     const provider = await providerDefinition(testbed.descriptor.provider).open();
     const variables = runbook.steps.flatMap((step) => step.variables);
@@ -58,7 +61,7 @@ export class Drill {
       variables,
       signal,
     });
-    const log = join(dirname(journal), 'hosts', 'drill.log');
+    const log = outputLogPath(join(dirname(journal), 'hosts', 'drill.log'));
     drill.#runbook = { recorder, clock, signal, workshop, steps: runbook.steps, log };
     return drill;
   }

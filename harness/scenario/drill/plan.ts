@@ -36,6 +36,8 @@ export interface RunbookStep extends ProvisionCommand {
 }
 
 export interface Runbook {
+  /** The folder of which the lab gets a copy. */
+  readonly folder: string;
   readonly steps: readonly RunbookStep[];
   /** Lists the files that the lab's copy of the repository still lacks. */
   readonly files: () => readonly RepositoryFile[];
@@ -95,7 +97,7 @@ export function resolveRunbook(
     }));
   });
   const list = folder === topology.provision?.folder ? listNamedPaths : filesOfProvision;
-  return { steps, files: () => list({ folder, commands: steps }) };
+  return { folder, steps, files: () => list({ folder, commands: steps }) };
 }
 
 function missingScriptProblem(

@@ -71,7 +71,7 @@ test('the cleanup after a part removes only what the tests left', async () => {
 
 test('"holdfast down" in a test removes only what the tests left', async () => {
   const left = await leaveHost();
-  const { stdout, stderr } = await startHoldfast(state, 'down').ended;
+  const { stdout, stderr } = await startHoldfast(state, 'down', '--all').ended;
   expect(stdout.match(/(container|network) .*/g), stderr).toEqual([`container ${left}`]);
   await expectLabToWork();
 });

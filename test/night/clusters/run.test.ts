@@ -81,7 +81,7 @@ describe('a cluster that is up', () => {
   });
 
   afterAll(async () => {
-    if (before) await holdfast('down');
+    if (before) await holdfast('down', '--all');
     rmSync(mirror, { recursive: true });
   });
 

@@ -68,12 +68,15 @@ describe('a stalled test process', () => {
     ['21 s', 'outage 20s', stalled(21), 'inconclusive'],
     ['3 s', 'outage 0s', stalled(3), 'inconclusive'],
     ['3 s', 'availability 99.9%', stalled(3), 'inconclusive'],
-    ['0.4 s', 'outage 0s', stalled(0.4), 'pass'],
+    ['0.4 s', 'outage 0s', stalled(0.4), 'inconclusive'],
+    ['0.4 s', 'outage 1s', stalled(0.4), 'pass'],
     ['0.4 s in which calls failed', 'outage 0s', discarded, 'inconclusive'],
   ])('for %s, with the limit %s', (_, limit, edit, verdict) => {
     const result = judgeScenario(withOrders(limit, edit));
     expect(result.verdict).toBe(verdict);
-    expect(summarizeScenario(result).includes('the test process was blocked')).toBe(verdict !== 'pass');
+    expect(/test process was blocked|orders lacks the outcome/.test(summarizeScenario(result))).toBe(
+      verdict !== 'pass',
+    );
   });
 });
 

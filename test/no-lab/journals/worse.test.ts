@@ -49,6 +49,7 @@ function accepting(record: ScenarioRecord, upTo: number | 'repair', overLimits: 
 for (const journal of allJournals()) {
   const tags = crc32(journal) % 4 === 0 ? [] : ['night'];
   test(`${journal} gets no better by further harm`, { tags }, () => expectNoBetter(journal));
+  test(`${journal} gets no more certain by dropped samples`, { tags }, () => expectNoMoreCertain(journal));
 }
 
 function expectNoBetter(journal: string): void {
@@ -87,6 +88,31 @@ function expectNoBetter(journal: string): void {
     endOnFailure: true,
     unbiased: true,
     includeErrorInReport: true,
+  });
+}
+
+/** All or some of the samples that a harm has failed are dropped. */
+function expectNoMoreCertain(journal: string): void {
+  const scenarios = scenariosOfJournal(journal);
+  const drawn = fc.record({
+    index: fc.nat(scenarios.length - 1),
+    limit: fc.constantFrom('api outage 0s', 'api outage 1s', 'api-access outage 5s', 'api availability 99%'),
+    harm: harms.filter(({ kind }) => kind === 'failures'),
+    period: fc.constantFrom(1, 2, 7),
+  });
+  const property = fc.property(drawn, ({ index, limit, harm, period }) => {
+    const { record, changed } = worsened(withLimit(scenarios[index] as ScenarioRecord, limit), harm);
+    const dropped = new Set(changed.filter((_, place) => place % period === 0));
+    const before = judgeScenario(record);
+    const after = judgeScenario({ ...record, events: record.events.filter((one) => !dropped.has(one)) });
+    if (after.verdict === 'pass') expect(lastingVerdict(before)).toBe('pass');
+  });
+  const seed = (fc.readConfigureGlobal().seed ?? 1) + crc32(journal);
+  fc.assert(property, {
+    seed,
+    numRuns: Number(process.env.HOLDFAST_TEST_RUNS ?? 1),
+    endOnFailure: true,
+    unbiased: true,
   });
 }
 

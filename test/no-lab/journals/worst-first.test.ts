@@ -177,7 +177,9 @@ test('the entry that the report suggests makes the run pass, beside the findings
   const journal = join(folder, 'journal.jsonl');
   writeFileSync(journal, caseText(NAME));
   expect(buildReportFromJournal(journal).result.verdict).toBe('fail');
-  expect(buildReportFromJournal(journal, loadAcceptedWeaknesses(file)).result.verdict).toBe('pass');
+  expect(buildReportFromJournal(journal, { accept: loadAcceptedWeaknesses(file) }).result.verdict).toBe(
+    'pass',
+  );
   expect(loadAcceptedFindings(file)).toEqual([{ id: 'no-check', where: 'cp-1', reason: 'known' }]);
 });
 

@@ -1,5 +1,5 @@
 // The real `holdfast watch` against a server on loopback, with a kubeconfig of the test.
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -211,5 +211,30 @@ test.each(Object.entries(JOBS))(
     expect(out).toMatch(/^[A-Z]+ Clients saw no outage; the command failed with exit code 7\.$/m);
     expect(code).toBe(7);
     expect(existsSync(join(cwd, 'holdfast-reports/latest/report.html'))).toBe(true);
+  },
+);
+
+test(
+  'a limit on api-access is judged with writes, and the arguments of the command are in no file',
+  LIMIT,
+  async () => {
+    const certificate = await makeCertificate(folder, 'api');
+    const api = await startWatchedApi(certificate);
+    onTestFinished(() => api.close());
+    const kubeconfig = await writeKubeconfig(folder, api.url, certificate);
+    const words = ['--limit', 'api-access outage 1s', '--', 'sh', '-c', ': MadeUpFour4; sleep 5'];
+    api.create = 500;
+    expect(await startWatch(kubeconfig, ...words).ended).toMatchObject({
+      code: 4,
+      err: expect.stringContaining('dry run fails'),
+    });
+
+    api.create = 201;
+    const { ended } = startWatch(kubeconfig, ...words);
+    await measured(api, 10);
+    api.create = 500;
+    const { code, out } = await ended;
+    expect([code, out]).toEqual([1, expect.stringMatching(/writes/i)]);
+    expect(spawnSync('grep', ['-r', 'MadeUpFour4', join(folder, 'reports')]).status).toBe(1);
   },
 );

@@ -63,6 +63,7 @@ if [ -e ${VOLUME_MOUNT_POINT}/var.img ]; then
   ls ${VOLUME_MOUNT_POINT}/*-var.img > /dev/null 2>&1 || ln ${VOLUME_MOUNT_POINT}/var.img ${VOLUME_MOUNT_POINT}/$(cat /proc/sys/kernel/random/uuid)-var.img
   disk=$(ls ${VOLUME_MOUNT_POINT}/*-var.img)
   for tenth in $(seq ${LOOP_DETACH_TIMEOUT_S}0); do grep -qsF "\${disk##*/}" /sys/block/loop*/loop/backing_file || break; sleep 0.1; done
+  if grep -qsF "\${disk##*/}" /sys/block/loop*/loop/backing_file; then echo 'the disk of this host is still mounted' >&2; exit 1; fi
   mount_loop "$disk" /var
 else
   mount --bind ${VOLUME_MOUNT_POINT}/var /var

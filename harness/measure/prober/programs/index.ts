@@ -12,7 +12,7 @@ import { createDnsSampler } from './dns.ts';
 import { etcdMemberProgram } from './etcd-member.ts';
 import { LedgerRecordTracker } from './ledger-tracker.ts';
 import { LedgerWatch } from './ledger-watch.ts';
-import { ledgerWriterProgram } from './ledger.ts';
+import { dryRunWriterProgram, ledgerWriterProgram } from './ledger.ts';
 import { newPodProgram } from './new-pod.ts';
 import { OpenWatchProgram } from './open-watch.ts';
 import { createCommandSampler, createTcpSampler } from './tcp-and-command.ts';
@@ -60,6 +60,7 @@ export function createSeriesPrograms(settings: readonly SeriesProgramInputs[]): 
   return settings.map((setting) => {
     const { task, capability } = setting.definition;
     if (task === 'append') return ledgerWriterProgram(setting, book);
+    if (task === 'dry-run') return dryRunWriterProgram(setting);
     if (task === 'watch') return new LedgerWatch(setting, book);
     if (task === 'follow') return new OpenWatchProgram(setting);
     if (task === 'new-pod') return newPodProgram(setting);

@@ -72,6 +72,22 @@ export function ledgerWriterProgram(
   };
 }
 
+/** The series' URL has dryRun=All. */
+export function dryRunWriterProgram(setting: SeriesProgramInputs): SeriesProgram {
+  const { definition, tls } = setting;
+  const { pathname, search } = new URL(definition.url);
+  const object = JSON.stringify({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { generateName: 'holdfast-' },
+  });
+  const send = persistentConnectionSender(requestTargetOf(setting));
+  return {
+    take: ({ startNs }) =>
+      send(startNs, formatHttpRequest(withCredentials(definition, tls), `${pathname}${search}`, object)),
+  };
+}
+
 /**
  * Statuses that an apiserver returns before it writes to etcd, for example for failed authentication or a missing namespace
  * (RFC 9110 section 15.5; 429 is its limit on concurrent requests). Not included are 408 and all 5xx, after which the write may

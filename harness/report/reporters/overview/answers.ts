@@ -101,6 +101,8 @@ export function whatItCost(facts: RunFacts): Answer {
   if (!trials.some(({ loss }) => loss))
     return { question, lead: 'Unknown', lines: ['No outage could be measured.'] };
   const lines = [...further, ...keptWrites(facts)];
+  const unknown = trials.find(({ loss }) => loss?.client.discarded)?.loss?.client.reason;
+  if (!worst && unknown !== undefined) return { question, lead: 'Unknown', lines: [`${unknown}.`, ...lines] };
   if (!worst)
     return {
       question,

@@ -4,7 +4,7 @@ import type { ClientImpact, FailureCost } from '../../../judge/impact/schema.ts'
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 
-export type Client = Pick<ClientImpact, 'client' | 'capability' | 'probe'> &
+export type Client = Pick<ClientImpact, 'discarded' | 'client' | 'capability' | 'probe'> &
   Partial<Pick<ClientImpact, 'outcome'>>;
 
 interface ClientWords {
@@ -151,6 +151,7 @@ export function describeLoss(
 ): string {
   const { kind, failedShare } = cost;
   const words = wordsOf(client);
+  if (client.discarded) return `an unknown outage of ${words.noun}`;
   if (!hasOutage(cost)) return client.capability === 'own' ? `no outage of ${words.noun}` : 'no outage';
   const what = failedShare === undefined ? words[form] : `${shareOfRequests(failedShare, client)} failed`;
   return kind === 'no recovery'
