@@ -46,12 +46,6 @@ export async function loadImages(
   await runOnEachHost(context, nodes, (host) => importMissingImages(host, signal, names));
 }
 
-/** Saves time while the roles are still unknown. What fails here is tried again by `loadImages`. */
-export async function preloadWorkers({ lab, signal }: LabStepContext): Promise<void> {
-  const script = `pgrep -x kubelet && ! pgrep -x kube-apiserver || exit 0\n${IMPORT_MISSING_SCRIPT}`;
-  await Promise.allSettled(lab.hosts.map((host) => host.run(['sh', '-ec', script], { signal })));
-}
-
 /**
  * Does nothing on a host without containerd.
  * @param names by default, all staged images

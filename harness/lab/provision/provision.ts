@@ -31,7 +31,7 @@ import { withAdvice } from './advice.ts';
 import { nameOfCommand, runCommand } from './commands.ts';
 import { discoverLayout, type Layout } from './discover.ts';
 import { outputLogPath } from './output-log.ts';
-import { type ImageArchives, preloadWorkers, stageImages } from './own-images.ts';
+import { type ImageArchives, stageImages } from './own-images.ts';
 import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
 import { unreadyError } from './readiness.ts';
@@ -74,8 +74,7 @@ class Provisioning {
     const [layout] = await Promise.all([
       this.#step('hosts surveyed', HOUR_MS, async (context) => {
         await closeHostsToCommands(context);
-        const [found] = await Promise.all([discoverLayout(context), isBlank && preloadWorkers(context)]);
-        return found;
+        return discoverLayout(context);
       }),
       machine.close(),
     ]);
