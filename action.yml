@@ -5,8 +5,8 @@ branding: { icon: anchor, color: blue }
 
 inputs:
   scenarios:
-    description: Scenarios and suites to run
-    default: quick
+    description: Scenarios and suites to run. By default, the short job for the repository's lab.yaml.
+    default: ''
   kubernetes:
     description: Kubernetes release, such as v1.36.2 or latest, or empty for the release in your kubeadm configuration. Trends compare only runs of the same release.
     default: v1.34.3

@@ -4,6 +4,7 @@ export const SCENARIO_SECONDS: Readonly<Record<string, number>> = {
   'upgrade-control-plane': 450,
   'upgrade-after-moving-vip': 200,
   'without-api': 90,
+  'power-off-endpoint-host': 85,
   'upgrade-interrupted': 145,
   'kill-kubelet-on-vip-holder': 36,
   'kill-kubelet-on-standby': 28,

@@ -76,7 +76,11 @@ const BUSY = [
 ] as const;
 
 /** Scenarios that are only in the suite `all`, or substitutes. */
-const OTHERS = ['hang-kube-vip-on-vip-holder', 'every-standby-takes-over'] as const;
+const OTHERS = [
+  'hang-kube-vip-on-vip-holder',
+  'power-off-endpoint-host',
+  'every-standby-takes-over',
+] as const;
 
 /** What administrators do to a cluster. Some of it cannot be undone. */
 const MAINTENANCE = [
@@ -107,6 +111,8 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
     'kill-apiserver-on-vip-holder',
     'power-off-vip-holder',
   ],
+  // For a pull request: a hanging apiserver, the loss of what carries the endpoint, and a power cut.
+  short: ['hang-apiserver-on-vip-holder', 'stop-balancer-on-vip-holder', 'power-off-vip-holder'],
   reference: REFERENCE,
   nightly: NIGHTLY,
   'any-endpoint': ANY_ENDPOINT,
@@ -117,14 +123,19 @@ export const SUITES: Readonly<Record<string, readonly string[]>> = {
 };
 
 export const DEFAULT_SUITE = 'quick';
+/** The default for a lab of the user's own design. */
+export const SHORT_JOB = 'short';
 
 /** These suites adapt to the design of the cluster: a scenario that assumes another design is replaced by its substitute, or left out. */
-export const ADAPTIVE_SUITES: readonly string[] = ['quick', 'nightly'];
+export const ADAPTIVE_SUITES: readonly string[] = ['quick', SHORT_JOB, 'nightly'];
 
 /** What replaces a scenario of an adaptive suite on a cluster where it cannot run, such as one behind a load balancer. */
 export const SUBSTITUTES: Readonly<Record<string, string>> = {
   'kill-apiserver-on-vip-holder': 'kill-apiserver',
   'hang-apiserver-on-vip-holder': 'hang-apiserver',
+  'stop-balancer-on-vip-holder': 'stop-keepalived-on-vip-holder',
+  'stop-keepalived-on-vip-holder': 'hang-kube-vip-on-vip-holder',
+  'hang-kube-vip-on-vip-holder': 'power-off-endpoint-host',
   'hang-keepalived-on-vip-holder': 'hang-kube-vip-on-vip-holder',
   'isolate-vip-holder': 'isolate-master',
   'partition-masters': 'isolate-master',
@@ -132,3 +143,9 @@ export const SUBSTITUTES: Readonly<Record<string, string>> = {
   'reboot-vip-holder': 'reboot-master',
   'every-master-takes-over': 'every-standby-takes-over',
 };
+
+/** Returns the substitute of a scenario, the substitute of that, and so on. */
+export function substitutesOf(name: string): readonly string[] {
+  const next = SUBSTITUTES[name];
+  return next === undefined ? [] : [next, ...substitutesOf(next)];
+}

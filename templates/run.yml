@@ -6,7 +6,12 @@ spec:
     name:
       { type: string, default: holdfast, description: Name of the job; each name has its own earlier runs }
     stage: { type: string, default: test }
-    scenarios: { type: string, default: quick, description: Scenarios and suites to run }
+    scenarios:
+      {
+        type: string,
+        default: '',
+        description: "Scenarios and suites to run; by default, the short job for the repository's lab.yaml",
+      }
     kubernetes:
       type: string
       default: v1.34.3

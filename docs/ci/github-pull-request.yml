@@ -11,7 +11,5 @@ jobs:
       - uses: actions/checkout@v4
       - uses: OWNER/holdfast@main
         with:
-          scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
-          arguments: --topology lab.yaml
           artifact: holdfast-short
           gate: false

@@ -5,14 +5,11 @@ include:
   - component: $CI_SERVER_FQDN/GROUP/holdfast/run@main
     inputs:
       name: holdfast-short
-      scenarios: hang-apiserver stop-balancer-on-vip-holder power-off-vip-holder
-      arguments: --topology lab.yaml
       gate: false
       package: git+https://github.com/OWNER/holdfast
   - component: $CI_SERVER_FQDN/GROUP/holdfast/run@main
     inputs:
       scenarios: nightly
-      arguments: --topology lab.yaml
       package: git+https://github.com/OWNER/holdfast
 
 holdfast-short:

@@ -19,7 +19,9 @@ import type { K0sConfig } from '../domain/k0s.ts';
 import { KUBE_VIP_IMAGE, type KubeVipManifest } from '../domain/kube-vip.ts';
 import type { Design } from '../domain/topology/settings.ts';
 import { describePlan, type DescribedTopology } from '../domain/topology/topology.ts';
-import { UsageError } from '../util/errors.ts';
+import { awaitsProvision } from '../domain/topology/provision.ts';
+import { UNBUILT_HINT, UNBUILT_TEXT } from './built-lab.ts';
+import { HoldfastError, UsageError } from '../util/errors.ts';
 import { pluralize } from '../util/text.ts';
 
 type KeepalivedConfWithIncludes = TextFile & ReturnType<typeof createLocalFileReaders>;
@@ -42,6 +44,8 @@ export function loadDesigns(
     throw new UsageError(`${names.join(', ')}: found nothing to predict from`, {
       hint: 'pass a topology, which lists the hosts (docs/topology.md); holdfast lint checks this file by itself',
     });
+  const unbuilt = files.topologies.find(({ topology }) => awaitsProvision(topology));
+  if (unbuilt) throw new HoldfastError(`${unbuilt.name}: ${UNBUILT_TEXT}`, { hint: UNBUILT_HINT });
   for (const { file, what } of files.others) note(`left out ${file}: ${what}`);
   for (const { problem } of files.unread) note(`left out ${problem}`);
   if (files.ignored > 0) note(`left out ${pluralize(files.ignored, 'unrelated file')}`);

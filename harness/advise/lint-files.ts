@@ -32,6 +32,8 @@ import type { KnownClusterFacts, Snapshot } from '../domain/snapshot.ts';
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { readableUserFiles } from '../config/lab-files/readable.ts';
 import { pluralize } from '../util/text.ts';
+import { awaitsProvision } from '../domain/topology/provision.ts';
+import { UNBUILT_HINT, UNBUILT_TEXT } from './built-lab.ts';
 import { keepalivedConfsIn, snapshotOfFiles } from './from-files.ts';
 import { type LintReport, toReportedFindings } from './lint-report.ts';
 import { separateClusters } from './separate-clusters.ts';
@@ -50,7 +52,9 @@ export function lint(names: readonly string[], accept: readonly AcceptedFinding[
   const clusters = names.length === 1 && isFolder(folder) ? separateClusters(files, folder) : [files];
   const reports = [
     ...files.topologies.map(({ name, topology }) =>
-      buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], accept),
+      awaitsProvision(topology)
+        ? reportOfUnbuilt(name, files.names.length === files.topologies.length)
+        : buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], accept),
     ),
     ...clusters.flatMap((one) => lintFilesOfCluster(one, names, accept)),
     ...reportsOfUnreadFiles(files, names),
@@ -58,6 +62,12 @@ export function lint(names: readonly string[], accept: readonly AcceptedFinding[
   return reports.map((one, index) =>
     index === reports.length - 1 ? withOtherFiles(one, files, clusters.length) : one,
   );
+}
+
+/** @param isAlone whether nothing else could be checked */
+function reportOfUnbuilt(name: string, isAlone: boolean): LintReport {
+  const notChecked = [`${name}: ${UNBUILT_TEXT}; ${UNBUILT_HINT}`];
+  return { subject: name, findings: [], checked: [], notChecked, ...(isAlone && { unrelated: [name] }) };
 }
 
 function lintFilesOfCluster(

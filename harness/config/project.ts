@@ -1,9 +1,10 @@
-// Finds the project that a command is about, and its holdfast.yaml.
+// Finds the project that a command is about, and its holdfast.yaml and lab.yaml.
 import { existsSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { UsageError } from '../util/errors.ts';
 
 export const SETTINGS_FILE = 'holdfast.yaml';
+export const LAB_FILE = 'lab.yaml';
 
 function withParents(folder: string): readonly string[] {
   return dirname(folder) === folder ? [folder] : [folder, ...withParents(dirname(folder))];
@@ -16,13 +17,21 @@ export function projectOf(folder = '.'): string {
   return root ?? (folders.includes(resolve()) ? resolve() : resolve(folder));
 }
 
-function nearestSettingsFile(folder: string): string | undefined {
+function nearestFile(folder: string, names: readonly string[]): string | undefined {
   const folders = withParents(resolve(folder));
   const found = folders
     .slice(0, folders.indexOf(projectOf(folder)) + 1)
-    .flatMap((one) => [join(one, SETTINGS_FILE), join(one, 'holdfast.yml')])
+    .flatMap((one) => names.map((name) => join(one, name)))
     .find((path) => existsSync(path));
   return found && relative('.', found);
+}
+
+const nearestSettingsFile = (folder: string): string | undefined =>
+  nearestFile(folder, [SETTINGS_FILE, 'holdfast.yml']);
+
+/** Returns the topology of a command that names none: the project's lab.yaml, or else holdfast's own design. */
+export function defaultTopology(): string {
+  return nearestFile('.', [LAB_FILE]) ?? 'reference';
 }
 
 /**

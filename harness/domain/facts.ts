@@ -292,6 +292,7 @@ export type ClusterRequirement =
   | 'vip apiserver'
   | 'vip master'
   | 'vip limit'
+  | 'endpoint host'
   | 'vrrp'
   | 'kube-vip'
   | 'balancer'
@@ -361,6 +362,8 @@ function whyLayoutDiffers(
     return hasMovingVip(description)
       ? 'separate balancers hold the VIP of this cluster'
       : 'this cluster has no VIP';
+  if (needs.includes('endpoint host') && !endpointHostOf(description))
+    return 'the address of the API is not the own address of a host';
   if (needs.includes('balancer') && !balancerProgramOf(description))
     return 'no HAProxy or nginx was found behind the VIP of this cluster';
   if (needs.includes('separate workers') && hostsWithRole(description, 'node').some(isMaster))

@@ -42,6 +42,8 @@ export interface RunStarted {
   readonly provider: string;
   /** Scenario names in the order in which they are to run. */
   readonly plan: readonly string[];
+  /** The scenarios that may be unavailable in a run that passes. Without this list, all may. */
+  readonly optional?: readonly string[];
   /** The part of the plan that this run performs, if --shard was given. */
   readonly shard?: ShardOfRun;
   /** The design change that this run tries. With --change, only the run that has the change sets this field. */

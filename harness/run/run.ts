@@ -101,6 +101,7 @@ export async function runOnOneCluster(
     ...(request.build.reason !== undefined && { profileReason: request.build.reason }),
     provider: request.providerName,
     plan: scenariosWithRepeats(request).map(scenarioName),
+    optional: request.optional,
     ...(request.shard && { shard: request.shard }),
     ...(request.change && { change: request.change }),
     ...(accept.length > 0 && { accept }),

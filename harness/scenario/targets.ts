@@ -1,6 +1,7 @@
 // Resolves the targets of faults: host names, positions such as master2, and roles such as vip-holder.
 import type { Cluster } from '../cluster/cluster.ts';
 import { type Description, type HostRole, hostsWithRole, vipCandidateHosts } from '../domain/description.ts';
+import { endpointHostOf } from '../domain/endpoint.ts';
 import { hasVipHolder, missingRequirement } from '../domain/facts.ts';
 import { toleratedFailures } from '../domain/quorum.ts';
 import { hostAliases } from '../domain/topology/host-names.ts';
@@ -50,6 +51,10 @@ const TARGET_SELECTORS = {
   'vip-hosts': [
     'all hosts that can hold the VIP: the balancers, or else the control-plane nodes',
     selectVipHosts,
+  ],
+  'endpoint-host': [
+    'the host whose own address is that of the API, in a lab without a VIP',
+    ({ cluster }) => [endpointHostOf(cluster.topology)?.name ?? []].flat(),
   ],
   masters: ['all control-plane nodes', selectControlPlaneNodes],
   nodes: ['all workers', selectHostsWithRole('node')],

@@ -1,11 +1,22 @@
 // Builds errors for unknown names, which list the available names and suggest the nearest one.
 import { UsageError } from './errors.ts';
 
-/** Returns an error such as `unknown check "x"; available: a, b`. Its hint suggests the nearest name. */
+const MAX_LISTED_NAMES = 20;
+const NEAREST_NAMES = 3;
+
+/** Returns an error such as `unknown check "x"; available: a, b`, which has only the nearest of many names. Its hint suggests a likely one. */
 export function unknownNameError(kind: string, name: string, known: readonly string[]): UsageError {
   const meant = nearestName(name, known);
   const shortMessage = `unknown ${kind} "${name}"`;
-  return new UsageError(`${shortMessage}; available: ${known.join(', ')}`, {
+  // A name that contains the typed text is near, however long it is.
+  const distanceOf = (one: string): number =>
+    one.includes(name) ? 0 : editDistance(name.slice(0, 100), one);
+  const nearest = known.toSorted((one, other) => distanceOf(one) - distanceOf(other)).slice(0, NEAREST_NAMES);
+  const names =
+    known.length > MAX_LISTED_NAMES
+      ? `the nearest of ${known.length}: ${nearest.join(', ')}`
+      : `available: ${known.join(', ')}`;
+  return new UsageError(`${shortMessage}; ${names}`, {
     shortMessage,
     unknownName: name,
     ...(meant !== undefined && { hint: `did you mean ${meant}?` }),

@@ -1,6 +1,5 @@
-// Finds the VIP, its interface and its names in the configuration of keepalived, kube-vip and kubeadm, or else in variables.
-import { isIPv4 } from 'node:net';
-import type { SourceTree } from '../../config/repository/source-tree.ts';
+// Finds the VIP, its interface and its names in the configuration of keepalived, kube-vip and kubeadm.
+import type { SourceTree } from './source-tree.ts';
 import { isLabAddress } from './hosts.ts';
 import type { Variables } from './variables.ts';
 
@@ -13,7 +12,6 @@ export interface Evidence {
 export interface EndpointEvidence {
   /** The addresses that may be the VIP. */
   readonly addresses: readonly Evidence[];
-  readonly isKubeVip: boolean;
   readonly interfaces: readonly Evidence[];
   readonly names: readonly Evidence[];
 }
@@ -33,10 +31,6 @@ const KUBE_VIP = {
   interface: [pattern('--interface[ =]+'), pattern(String.raw`name: vip_interface\s+value: `)],
 };
 const ENDPOINT_PATTERNS = [pattern('--control-plane-endpoint[ =]+'), pattern('controlPlaneEndpoint: +')];
-const VIP_VARIABLE_PATTERN =
-  /(^|[._])((kube)?vip|(virtual|floating)_?ip|control_?plane_endpoint|(api(_?server)?|lb|load_?balancer)_(ip|endpoint))(_(ip|addr|address))?$/i;
-const NAME_VARIABLE_PATTERN =
-  /(vip|api|lb|load_?balancer|control_?plane|master).*_(fqdn|dns|dns_name|domain_name|hostname)$/i;
 /** These belong to other addresses than that of the API. */
 const OTHER_PURPOSE_PATTERN = /ingress|metallb|traefik/i;
 
@@ -49,55 +43,44 @@ function hostOf({ value, source }: Evidence): Evidence {
   return { value: value.replace(/^https:\/\//, '').replace(/[:/].*/, ''), source };
 }
 
+/** @param inline commands that are in no file */
 export function findEndpoint(
   tree: SourceTree,
   paths: readonly string[],
   variables: Variables,
-  hostAddresses: readonly string[],
+  inline = '',
 ): EndpointEvidence {
-  const resolve = (text: string, source: string): readonly Evidence[] =>
-    variables.resolve(text).map((value) => ({ value, source }));
-  const filesOf = (program: RegExp): readonly string[] =>
-    paths.filter((path) => !OTHER_PURPOSE_PATTERN.test(path) && program.test(tree.code(path)));
+  const texts = [
+    ...paths
+      .filter((path) => !OTHER_PURPOSE_PATTERN.test(path))
+      .map((path) => [path, tree.code(path)] as const),
+    ['the Vagrantfile', inline] as const,
+  ];
   const search = (program: RegExp, patterns: readonly RegExp[]): readonly Evidence[] =>
-    filesOf(program).flatMap((path) =>
-      patterns.flatMap((one) =>
-        [...tree.code(path).matchAll(one)].flatMap(([, text = '']) => resolve(text, path)),
-      ),
-    );
-  const named = (name: RegExp): readonly Evidence[] =>
-    variables
-      .matching(name)
-      .filter((one) => !OTHER_PURPOSE_PATTERN.test(one.name))
-      .flatMap((one) => resolve(one.value, `${one.name} in ${one.file}`).map(hostOf));
+    texts
+      .filter(([, text]) => program.test(text))
+      .flatMap(([source, text]) =>
+        patterns.flatMap((one) =>
+          [...text.matchAll(one)].flatMap(([, word = '']) =>
+            variables.resolve(word).map((value) => ({ value, source })),
+          ),
+        ),
+      );
   const addressesIn = (found: readonly Evidence[]): readonly Evidence[] =>
     found.map(hostOf).filter(({ value }) => isLabAddress(value));
-  const [ofKeepalived = [], ofKubeVip = []] = [KEEPALIVED, KUBE_VIP].map((one) =>
-    addressesIn(search(one.file, one.address)),
-  );
   const endpoints = search(/kubeadm/, ENDPOINT_PATTERNS).map(hostOf);
-  const held = [...ofKeepalived, ...ofKubeVip];
-  const agreed = held.filter(({ value }) => endpoints.some((one) => one.value === value));
-  const ofVariables = addressesIn(named(VIP_VARIABLE_PATTERN)).filter(
-    ({ value }) => !hostAddresses.includes(value),
-  );
-  const isKubeVip =
-    ofKeepalived.length === 0 &&
-    (ofKubeVip.length > 0 || (filesOf(KEEPALIVED.file).length === 0 && filesOf(KUBE_VIP.file).length > 0));
-  const program = isKubeVip ? KUBE_VIP : KEEPALIVED;
+  const held = [KEEPALIVED, KUBE_VIP].flatMap((one) => addressesIn(search(one.file, one.address)));
   return {
-    addresses: distinct(
-      [agreed, held, addressesIn(endpoints), ofVariables].find(({ length }) => length > 0) ?? [],
-    ),
-    isKubeVip,
+    // If kubeadm names an address, that is the endpoint, whatever else a host holds.
+    addresses: distinct([addressesIn(endpoints), held].find(({ length }) => length > 0) ?? []),
     // An interface that comes from facts or from a command fits any name.
     interfaces: distinct(
-      search(program.file, program.interface).filter(({ value }) => /^(?!lo$)[a-z][\w.-]{1,14}$/.test(value)),
+      [KEEPALIVED, KUBE_VIP]
+        .flatMap((one) => search(one.file, one.interface))
+        .filter(({ value }) => /^(?!lo$)[a-z][\w.-]{1,14}$/.test(value)),
     ),
     names: distinct(
-      [...endpoints, ...named(NAME_VARIABLE_PATTERN)].filter(
-        ({ value }) => /^[a-z][a-z\d.-]+$/i.test(value) && !isIPv4(value) && value !== 'localhost',
-      ),
+      endpoints.filter(({ value }) => /^[a-z][a-z\d.-]+$/i.test(value) && value !== 'localhost'),
     ),
   };
 }

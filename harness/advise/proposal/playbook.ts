@@ -1,10 +1,12 @@
-// Finds the playbook that installs the cluster, and the command that runs it.
+// Finds the playbooks that install the cluster, and the commands that run them.
 import { basename, dirname, join, relative } from 'node:path';
 import { FILL_IN } from '../../config/open-values.ts';
-import type { SourceTree } from '../../config/repository/source-tree.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 import { shellQuote } from '../../hosts/host.ts';
+import { CREATES_CLUSTER_PATTERN, findMachineMaker, SERVES_ENDPOINT_PATTERN } from './installer.ts';
+import type { AnsiblePlace, Inventory } from './inventory.ts';
 import type { ProposedCommand } from './render.ts';
+import type { SourceTree } from './source-tree.ts';
 
 export interface Playbook {
   readonly path: string;
@@ -13,128 +15,248 @@ export interface Playbook {
 }
 
 export interface PlaybookChoice {
-  readonly chosen?: Playbook | undefined;
-  /** The playbooks that no other one imports. Empty if none of them runs kubeadm, or sets up a VIP or a balancer. */
+  /** In their order. Empty unless the choice is evident. */
+  readonly chosen: readonly Playbook[];
+  /** The playbooks that no other one imports. */
   readonly candidates: readonly Playbook[];
 }
 
 const OTHER_JOB_PATTERN =
   /(^|[^a-z])(reset|uninstall|destroy|teardown|clean(up)?|remove|delete|upgrade|update|renew|rotate|backup|restore|recover(y)?|rejoin|add|scale|only|test)([^a-z]|$)/i;
-const ENTRY_NAMES = [/^site\./, /^(main|playbook)\./, /cluster|install|deploy|setup/];
-const KUBEADM_PATTERN = /kubeadm\b[^\n]{0,40}\s+init\b/;
-const VIP_PATTERN = /keepalived|kube-vip|haproxy/;
-
-export function runsKubeadm(text: string): boolean {
-  return KUBEADM_PATTERN.test(text);
-}
+const ENTRY_NAME_PATTERN = /^(site|main|playbook|cluster)\.ya?ml$/;
+const USUAL_VARIABLES = ['HOME', 'USER', 'PWD', 'PATH', 'LANG', 'KUBECONFIG'];
 
 function isPlaybook(tree: SourceTree, path: string): boolean {
-  if (!/\.ya?ml$/.test(path) || !/^[- ]*(hosts|[\w.]*import_playbook):/m.test(tree.code(path))) return false;
+  if (!/\.ya?ml$/.test(path) || !/^[- {]*(hosts|include|[\w.]*import_playbook) ?:/m.test(tree.code(path)))
+    return false;
   const plays = tree.yaml(path);
   return (
     Array.isArray(plays) &&
     plays.some(
-      (play) => isMapping(play) && Object.keys(play).some((key) => /^hosts$|import_playbook$/.test(key)),
+      (play) =>
+        isMapping(play) && Object.keys(play).some((key) => /^(hosts|include)$|import_playbook$/.test(key)),
     )
   );
 }
 
-/** Returns the roles that plays, tasks or the dependencies of a role name. */
-function rolesNamedIn(value: unknown): readonly unknown[] {
-  if (Array.isArray(value)) return value.flatMap(rolesNamedIn);
-  return Object.entries(isMapping(value) ? value : {}).flatMap(([key, one]) =>
-    /^(roles|dependencies)$|(include|import)_role$/.test(key)
-      ? [one].flat().map((role) => (isMapping(role) ? (role['role'] ?? role['name']) : role))
-      : rolesNamedIn(one),
-  );
+/** Returns the roles and the files that plays, tasks or the dependencies of a role name. The text of a message names none. */
+function namesIn(value: unknown, key = ''): readonly (readonly ['role' | 'file', string])[] {
+  if (/^(name|msg|fail_msg|success_msg|prompt)$|(^|\.)(debug|fail|pause)$/.test(key)) return [];
+  if (/^(roles|dependencies)$|(include|import)_role$/.test(key))
+    return [value].flat().flatMap((role) => {
+      const name = isMapping(role) ? (role['role'] ?? role['name']) : role;
+      return typeof name === 'string' ? [['role', name.replace(/^name=|\s.*/g, '')] as const] : [];
+    });
+  if (typeof value === 'string')
+    return [...value.matchAll(/(?<![\w./-])[\w./-]+\.(ya?ml|j2|sh|cfg|conf)\b/g)].map(([name]) => [
+      'file',
+      name,
+    ]);
+  if (Array.isArray(value)) return value.flatMap((one) => namesIn(one));
+  return Object.entries(isMapping(value) ? value : {}).flatMap(([name, one]) => namesIn(one, name));
 }
 
 export function readPlaybook(tree: SourceTree, path: string): Playbook {
-  const known = new Set(tree.paths);
-  const files = new Set([path]);
+  const [files, roles] = [new Set([path]), new Set<string>()];
   for (const file of files) {
     if (!/\.ya?ml$/.test(file) || /(^|\/)(files|templates)\//.test(file)) continue;
-    for (const [named] of tree.code(file).matchAll(/(?<![\w./-])[\w./-]+\.(ya?ml|j2|sh|cfg|conf)\b/g))
-      for (const folder of [file, path].flatMap((one) =>
-        ['', 'templates', 'files'].map((below) => join(dirname(one), below)),
-      ))
-        if (known.has(join(folder, named))) files.add(join(folder, named));
-    for (const role of rolesNamedIn(tree.yaml(file)).filter((one) => typeof one === 'string'))
-      for (const one of tree.paths)
-        if (`/${one}`.includes(`/roles/${role}/`) || one.startsWith(`${join(dirname(path), role)}/`))
-          files.add(one);
+    // In a role, only another role leads to further files.
+    const isInRole = /(^|\/)roles\//.test(file);
+    if (isInRole && !/_role\b|^dependencies:/m.test(tree.code(file))) continue;
+    for (const [kind, name] of namesIn(tree.yaml(file))) {
+      if (kind === 'file')
+        for (const folder of [file, path].flatMap((one) =>
+          ['', 'templates', 'files'].map((below) => join(dirname(one), below)),
+        )) {
+          if (tree.has(join(folder, name))) files.add(join(folder, name));
+        }
+      else if (!roles.has(name)) {
+        roles.add(name);
+        for (const one of tree.paths)
+          if (`/${one}`.includes(`/roles/${name}/`) || one.startsWith(`${join(dirname(file), name)}/`))
+            files.add(one);
+      }
+    }
   }
   return { path, files: [...files] };
 }
 
-/** Chooses a playbook only if no other one is as likely to be the whole installer. */
-export function choosePlaybook(tree: SourceTree): PlaybookChoice {
+/** Chooses only if no other playbook is as likely to be the whole installer. */
+export function choosePlaybooks(tree: SourceTree): PlaybookChoice {
   // All playbooks may share one role with the defaults of every other role.
   const has = ({ files }: Playbook, pattern: RegExp): boolean =>
     files.some((file) => !/(^|\/)(defaults|vars)\//.test(file) && pattern.test(tree.code(file)));
   const all = tree.paths
     .filter(
       (path) =>
-        !OTHER_JOB_PATTERN.test(basename(path)) && !/(^|\/)roles\//.test(path) && isPlaybook(tree, path),
+        !OTHER_JOB_PATTERN.test(basename(path)) &&
+        !/(^|\/)(roles|tasks)\//.test(path) &&
+        isPlaybook(tree, path),
     )
     .map((path) => readPlaybook(tree, path));
-  const candidates = all.filter(
+  const roots = all.filter(
     (one) => !all.some((other) => other.files.length > one.files.length && other.files.includes(one.path)),
   );
-  const relevant = candidates.filter((one) => has(one, KUBEADM_PATTERN) || has(one, VIP_PATTERN));
-  if (relevant.length === 0) return { candidates: [] };
-  const complete = relevant.filter((one) => has(one, KUBEADM_PATTERN) && has(one, VIP_PATTERN));
-  // Several playbooks with one name, each in a folder of its own, are steps.
-  const isUnique = ({ path }: Playbook): boolean =>
-    candidates.filter((one) => basename(one.path) === basename(path)).length === 1;
-  const usual = ENTRY_NAMES.map((name) =>
-    complete.filter((one) => name.test(basename(one.path)) && isUnique(one)),
+  const creating = roots.filter((one) => has(one, CREATES_CLUSTER_PATTERN));
+  const serving = roots.filter((one) => has(one, SERVES_ENDPOINT_PATTERN));
+  const whole = (creating.length > 0 ? creating : serving).filter(
+    (one) => serving.length === 0 || serving.includes(one),
   );
-  const [chosen] = [...usual, candidates].find(({ length }) => length === 1) ?? [];
-  return { chosen, candidates };
+  const depth = ({ path }: Playbook): number => path.split('/').length;
+  const usual = whole.filter(
+    (one) =>
+      ENTRY_NAME_PATTERN.test(basename(one.path)) &&
+      roots.every(
+        (other) => depth(other) > depth(one) || basename(other.path) !== basename(one.path) || other === one,
+      ),
+  );
+  const top = usual.filter((one) => depth(one) === Math.min(...usual.map(depth)));
+  // Only a playbook that imports the others, or has a usual name, is known to need no other one before it.
+  const importing = whole.filter(({ files }) => all.filter(({ path }) => files.includes(path)).length > 2);
+  const chosen = [roots, top, importing].find(({ length }) => length === 1) ?? [];
+  const relevant = [...chosen, ...creating, ...serving];
+  return {
+    chosen,
+    candidates: roots.filter(
+      (one) => relevant.length === 0 || relevant.some(({ path }) => dirname(path) === dirname(one.path)),
+    ),
+  };
 }
 
-/** Returns a setting of this ansible.cfg that is a path, relative to the repository. */
-export function pathInAnsibleConfig(tree: SourceTree, config: string, key: string): string | undefined {
-  const [, value] = new RegExp(String.raw`^${key}\s*[=:]\s*([^\s;]+)`, 'm').exec(tree.code(config)) ?? [];
-  return value === undefined || /^[~/]/.test(value) ? value : join(dirname(config), value).replace(/\/$/, '');
-}
-
-/** @param variableFiles the files of the inventory's variables, which may be encrypted too */
-export function playbookCommand(
-  tree: SourceTree,
-  { chosen, candidates }: PlaybookChoice,
-  inventory: string | undefined,
-  variableFiles: readonly string[] = [],
-): ProposedCommand {
-  const playbooks = chosen ? [chosen] : candidates;
-  // Ansible reads ansible.cfg only from the current folder.
+/** Ansible reads ansible.cfg only from the current folder. */
+export function placeOf(tree: SourceTree, { chosen, candidates }: PlaybookChoice): AnsiblePlace {
+  const playbooks = chosen.length > 0 ? chosen : candidates;
   const config = tree.paths.findLast(
     (path) =>
       basename(path) === 'ansible.cfg' &&
       playbooks.every((one) => !relative(dirname(path), one.path).startsWith('..')),
   );
-  const folder = dirname(config ?? '.');
-  const word = (path: string | undefined): string =>
-    path === undefined ? FILL_IN : shellQuote([relative(folder, path) || '.']);
-  const encrypted = [...playbooks.flatMap(({ files }) => files), ...variableFiles].find((file) =>
-    tree.code(file).includes('$ANSIBLE_VAULT;'),
+  return { folder: dirname(config ?? '.'), playbookFolder: dirname(playbooks[0]?.path ?? '.') };
+}
+
+/** Installs the Ansible, roles and collections that the repository asks for. */
+export function requirementCommands(
+  tree: SourceTree,
+  { folder, playbookFolder }: AnsiblePlace,
+): readonly ProposedCommand[] {
+  const folders = [...new Set([playbookFolder, folder, '.'])];
+  const existing = (names: readonly string[]): readonly string[] =>
+    folders
+      .flatMap((one) => names.map((name) => join(one, name)))
+      .filter((path) => tree.has(path) && /\w/.test(tree.code(path)));
+  const ofGalaxy = ['', 'roles/', 'collections/'].flatMap((below) => [
+    `${below}requirements.yml`,
+    `${below}requirements.yaml`,
+  ]);
+  return [
+    ...existing(['requirements.txt'])
+      .slice(0, 1)
+      .map((path) => `pip install -r ${shellQuote([path])}`),
+    ...existing(ofGalaxy).map((path) =>
+      inFolder(folder, `ansible-galaxy install -r ${shellQuote([relative(folder, path)])}`),
+    ),
+  ].map((run) => ({ run, comments: [] }));
+}
+
+const inFolder = (folder: string, run: string): string =>
+  folder === '.' ? run : `cd ${shellQuote([folder])} && ${run}`;
+
+/** Returns the variables that the files take from the environment without a default, and the files that Git ignores. */
+export function passedToAnsible(tree: SourceTree, files: readonly string[]): readonly string[] {
+  const lookups = files.flatMap((file) => [
+    ...tree
+      .code(file)
+      .matchAll(
+        /lookup\(\s*["'](?:ansible\.builtin\.)?env["']\s*,\s*["']([A-Z_][A-Z\d_]*)["']\s*\)(?!\s*(?:\|\s*d|or\b))/g,
+      ),
+  ]);
+  return [
+    ...new Set([
+      ...lookups.flatMap(([, name = '']) =>
+        USUAL_VARIABLES.includes(name) || /PROXY$/.test(name) ? [] : name,
+      ),
+      ...files.filter((file) => tree.entry(file).isIgnored),
+    ]),
+  ];
+}
+
+/** The instructions of a repository tell whether its playbook needs --become. */
+function isRunWithBecome(tree: SourceTree, { path }: Playbook): boolean {
+  return tree.allPaths
+    .filter((one) => /(README[^/]*|Makefile|\.md|\.sh)$/i.test(one) && !tree.entry(one).isIgnored)
+    .flatMap(
+      (one) =>
+        tree
+          .text(one)
+          ?.replaceAll('\\\n', ' ')
+          .match(/ansible-playbook .*/g) ?? [],
+    )
+    .some((line) => line.includes(basename(path)) && /\s(-b|--become)(\s|$)/.test(line));
+}
+
+/**
+ * @param inventory the inventory, or else the reason why none was chosen
+ * @param leftOut the hosts of the inventory that the lab lacks
+ */
+export function playbookCommand(
+  tree: SourceTree,
+  choice: PlaybookChoice,
+  inventory: Inventory | string,
+  leftOut: readonly string[] = [],
+): ProposedCommand {
+  const { chosen, candidates } = choice;
+  const { folder } = placeOf(tree, choice);
+  const word = (path: string): string => shellQuote([relative(folder, path) || '.']);
+  const own = typeof inventory === 'string' ? undefined : inventory;
+  const files = [
+    ...(chosen.length > 0 ? chosen : candidates).flatMap((one) => one.files),
+    ...(own?.files ?? []),
+    ...(own?.sources.filter((path) => tree.has(path)) ?? []),
+  ];
+  const encrypted = files.find((file) => tree.code(file).includes('$ANSIBLE_VAULT;'));
+  const [, configured] =
+    /^vault_password_file\s*[=:]\s*([^\s;]+)/m.exec(tree.code(join(folder, 'ansible.cfg'))) ?? [];
+  const password =
+    configured === undefined || configured.startsWith('~') ? configured : join(folder, configured);
+  const needsPassword = encrypted !== undefined && password === undefined;
+  const maker = findMachineMaker(
+    tree,
+    chosen.flatMap((one) => one.files),
   );
-  const password = config && pathInAnsibleConfig(tree, config, 'vault_password_file');
-  const vault = encrypted && !password ? ` --vault-password-file ${FILL_IN}` : '';
-  const others = candidates.filter((one) => one !== chosen).map(({ path }) => relative(folder, path));
+  const isOpen = chosen.length === 0 || maker !== undefined;
+  const others = candidates
+    .filter((one) => isOpen || !chosen.includes(one))
+    .map(({ path }) => relative(folder, path));
+  const words = [
+    'ansible-playbook',
+    ...(own?.isConfigured ? [] : ['-i', own?.sources.map(word).join(' -i ') ?? FILL_IN]),
+    ...(chosen.some((one) => isRunWithBecome(tree, one)) ? ['--become'] : []),
+    ...(leftOut.length > 0
+      ? ['--limit', shellQuote([['all', 'localhost', ...leftOut.map((name) => `!${name}`)].join()])]
+      : []),
+    ...(needsPassword ? ['--vault-password-file', FILL_IN] : []),
+    ...(isOpen ? [FILL_IN] : chosen.map(({ path }) => word(path))),
+  ];
+  const isThere = password?.startsWith('~') === true || tree.has(password ?? '');
   return {
-    run: `${folder === '.' ? '' : `cd ${shellQuote([folder])} && `}ansible-playbook -i ${word(inventory)}${vault} ${word(chosen?.path)}`,
-    ...((password ?? encrypted) && { with: [password ?? FILL_IN] }),
+    run: inFolder(folder, words.join(' ')),
+    with: [
+      ...passedToAnsible(tree, files),
+      ...(needsPassword ? [FILL_IN] : password === undefined ? [] : [isThere ? password : FILL_IN]),
+    ],
     comments: [
-      ...(inventory === undefined
-        ? ['the repository has no static inventory with hosts: add one with the hosts above']
+      ...(typeof inventory === 'string' ? [inventory] : []),
+      ...(needsPassword ? [`${encrypted} is encrypted: name the file with its password`] : []),
+      ...(password !== undefined && !isThere
+        ? [`ansible.cfg names the password file ${password}: create it, and name it here`]
         : []),
-      ...(vault ? [`${encrypted ?? ''} is encrypted: name the file with its password`] : []),
-      ...(chosen
+      ...(maker === undefined
         ? []
-        : [`name the playbooks in their order${others.length > 0 ? `; found ${others.join(', ')}` : ''}`]),
-      ...(chosen && others.length > 0 ? [`left out: ${others.join(', ')}`] : []),
+        : [`${maker} creates machines, and a lab brings its own: name only what installs on them`]),
+      ...(isOpen
+        ? [`name the playbooks in their order${others.length > 0 ? `; found ${others.join(', ')}` : ''}`]
+        : []),
+      ...(!isOpen && others.length > 0 ? [`not run: ${others.join(', ')}`] : []),
     ],
   };
 }

@@ -1,212 +1,299 @@
-// Proposes the topology of a lab that runs a repository's own installer. It only reads files, and runs none of them.
+// Proposes the topology of a lab that runs a repository's own installer.
 import { basename, dirname } from 'node:path';
 import { FILL_IN } from '../../config/open-values.ts';
-import {
-  type AnsibleInventory,
-  type InventoryHost,
-  readInventory,
-} from '../../config/repository/inventory.ts';
-import type { SourceTree } from '../../config/repository/source-tree.ts';
-import { readVagrantfile, type Vagrantfile } from '../../config/repository/vagrantfile.ts';
-import { UsageError } from '../../util/errors.ts';
 import { findEndpoint } from './endpoint.ts';
+import { hostsOfInventory, hostsOfVagrantfile, withFreeAddresses } from './hosts.ts';
 import {
-  hostsOfInventory,
-  hostsOfVagrantfile,
-  isLabAddress,
-  isVipEntry,
-  type ProposedHost,
-} from './hosts.ts';
+  chooseOs,
+  CREATES_CLUSTER_PATTERN,
+  findMachineMaker,
+  mentions,
+  SERVES_ENDPOINT_PATTERN,
+} from './installer.ts';
 import {
-  choosePlaybook,
-  pathInAnsibleConfig,
+  chooseInventory,
+  findInventoryPaths,
+  type InventoryChoice,
+  isSample,
+  nameOfInventory,
+} from './inventory.ts';
+import {
+  choosePlaybooks,
+  placeOf,
   type PlaybookChoice,
   playbookCommand,
-  runsKubeadm,
+  readPlaybook,
+  requirementCommands,
 } from './playbook.ts';
+import type { Reader } from './reader.ts';
 import type { Proposal, ProposedCommand } from './render.ts';
+import type { SourceTree } from './source-tree.ts';
 import { vagrantCommands } from './vagrant-commands.ts';
+import { loadVagrantfile, type Vagrantfile } from './vagrantfile.ts';
 import { flatten, Variables, variablesOfFiles } from './variables.ts';
 
-const INVENTORY_PATH_PATTERN = /(^|\/)(inventor(y|ies)|hosts)|\.ini$|^(production|staging)(\.ya?ml)?$/i;
-const NO_INVENTORY_PATTERN = /(^|\/)(roles|group_vars|host_vars)\/|\.(j2|tm?pl|tftpl|py|sh|toml|tf)$/;
-const SUBJECT_PATTERN = /kubeadm|kubespray|keepalived|kube-vip/;
+const MAX_NAMED = 12;
+const MAX_PROBLEMS = 3;
 
-const countMasters = (hosts: readonly ProposedHost[]): number =>
-  hosts.filter(({ roles }) => roles.includes('master')).length;
 const isVagrantfile = (path: string): boolean => /^Vagrantfile/i.test(basename(path));
+const textOf = (tree: SourceTree, files: readonly string[]): string =>
+  files.map((file) => tree.code(file)).join('\n');
+const list = (names: readonly string[]): string =>
+  `${names.slice(0, MAX_NAMED).join(', ')}${names.length > MAX_NAMED ? ', …' : ''}`;
+const chooseAmong = (names: readonly string[]): string =>
+  `found ${list(names)}; delete this file, and choose with holdfast init --inventory`;
 
-/** Returns the inventories with control-plane nodes, the most likely one first. */
-function findInventories(tree: SourceTree, playbookFolder: string | undefined): readonly AnsibleInventory[] {
-  const configured = tree.paths.flatMap(
-    (path) => (basename(path) === 'ansible.cfg' && pathInAnsibleConfig(tree, path, 'inventory')) || [],
+/** Whether Ansible or Vagrant has anything to read. */
+export function needsReader(tree: SourceTree): boolean {
+  return (
+    findInventoryPaths(tree).length > 0 ||
+    tree.paths.some((path) => isVagrantfile(path) || basename(path) === 'ansible.cfg')
   );
-  const others = tree.paths.filter(
-    (path) => INVENTORY_PATH_PATTERN.test(path) && !NO_INVENTORY_PATTERN.test(path),
-  );
-  const rank = (inventory: AnsibleInventory): number =>
-    [
-      countMasters(hostsOfInventory(inventory)) > 1,
-      /prod/i.test(inventory.path),
-      configured.includes(inventory.path),
-      !/example|sample/i.test(inventory.path),
-    ].reduce((sum, isTrue) => 2 * sum + Number(isTrue), 0);
-  return [...new Set([...configured, ...others])]
-    .flatMap((path) => readInventory(tree, path, playbookFolder) ?? [])
-    .filter((inventory) => countMasters(hostsOfInventory(inventory)) > 0)
-    .toSorted((one, other) => rank(other) - rank(one));
 }
 
 /**
- * Returns undefined unless the folder has an inventory, a Vagrantfile or a playbook, and is about a Kubernetes control plane.
  * @param named the inventory or Vagrantfile that the user chose
- * @throws UsageError if that file has no hosts that holdfast can read
+ * @throws UsageError if that file has no hosts, or if a file is too large or does not end
  */
-export function proposeLab(tree: SourceTree, named?: string): Proposal | undefined {
-  if (named === undefined && !tree.paths.some((path) => SUBJECT_PATTERN.test(tree.code(path))))
-    return undefined;
-  const playbooks = choosePlaybook(tree);
-  const playbookFolder = playbooks.chosen && dirname(playbooks.chosen.path);
-  const vagrantPath =
-    named !== undefined && isVagrantfile(named)
-      ? named
-      : tree.paths.find((path) => basename(path) === 'Vagrantfile');
-  const vagrant =
-    vagrantPath === undefined || tree.text(vagrantPath) === undefined
-      ? undefined
-      : readVagrantfile(tree, vagrantPath);
-  if (named !== undefined) {
-    if (vagrant?.path === named) return proposeFromVagrantfile(tree, vagrant, playbooks);
-    const inventory = readInventory(tree, named, playbookFolder);
-    if (inventory) return proposeFromInventory(tree, inventory, playbooks, vagrant);
-    throw new UsageError(
-      `--inventory: found no hosts in ${named}; expected a static inventory in INI or YAML, or a Vagrantfile, in this folder`,
-      {
-        hint: 'holdfast runs no dynamic inventory; save its hosts with ansible-inventory --list --yaml',
-      },
-    );
-  }
-  const inventories = findInventories(tree, playbookFolder);
-  const [inventory] = inventories;
-  const provisions = vagrant?.machines.some(({ provisioners }) =>
-    provisioners.some(({ type }) => type === 'shell' || type === 'ansible'),
-  );
+export async function proposeLab(tree: SourceTree, reader: Reader, named?: string): Promise<Proposal> {
+  const playbooks = choosePlaybooks(tree);
+  if (named !== undefined && isVagrantfile(named))
+    return fromVagrantfile(tree, await loadVagrantfile(tree, reader, named));
+  const inventories = await chooseInventory(tree, reader, placeOf(tree, playbooks), named);
+  const paths = tree.paths.filter((path) => basename(path) === 'Vagrantfile');
+  const [path] = paths[0] === 'Vagrantfile' || paths.length === 1 ? paths : [];
+  const { chosen, candidates } = inventories;
+  // A playbook with an inventory that has all addresses needs no Vagrantfile.
+  const isComplete =
+    chosen &&
+    playbooks.chosen.length > 0 &&
+    hostsOfInventory(chosen).hosts.every(({ address }) => address !== FILL_IN);
+  const vagrant = path === undefined || isComplete ? undefined : await loadVagrantfile(tree, reader, path);
+  const fromVagrant = vagrant && fromVagrantfile(tree, vagrant);
   const isVagrant =
-    vagrant !== undefined && (!inventory || (provisions === true && playbooks.candidates.length === 0));
-  if (!isVagrant && !inventory && playbooks.candidates.length === 0) return undefined;
-  const proposal = isVagrant
-    ? proposeFromVagrantfile(tree, vagrant, playbooks)
-    : proposeFromInventory(tree, inventory, playbooks, vagrant);
-  const { source = '', notes } = proposal;
-  const paths = [...inventories.map(({ path }) => path), ...tree.paths.filter(isVagrantfile)].filter(
-    (path) => !`${path}/`.startsWith(`${source}/`),
-  );
+    named === undefined &&
+    (!fromVagrant?.isIncomplete || candidates.length === 0 || playbooks.candidates.length === 0);
+  const proposal =
+    fromVagrant && isVagrant
+      ? fromVagrant
+      : candidates.length > 0 && playbooks.candidates.length > 0
+        ? fromInventory(tree, inventories, playbooks, vagrant)
+        : chosen
+          ? {
+              ...proposeSkeleton(tree, ''),
+              source: nameOfInventory(chosen),
+              hosts: hostsOfInventory(chosen).hosts,
+              hostGap: undefined,
+            }
+          : proposeSkeleton(
+              tree,
+              paths.length + candidates.length > 1
+                ? chooseAmong([...candidates.map(nameOfInventory), ...paths])
+                : 'found neither an inventory with hosts nor a Vagrantfile',
+            );
+  const others = [...candidates.map(nameOfInventory), ...paths].filter((one) => one !== proposal.source);
+  const choices =
+    others.length > 0 && proposal.source !== undefined
+      ? [`Other choices for holdfast init --inventory: ${list(others)}`]
+      : [];
   return {
     ...proposal,
     notes: [
-      ...notes,
-      ...(paths.length > 0 ? [`Other choices for holdfast init --inventory: ${paths.join(', ')}`] : []),
+      ...proposal.notes,
+      ...(proposal === fromVagrant && proposal.source ? [] : inventories.problems.slice(0, MAX_PROBLEMS)).map(
+        (text) => `Ansible cannot read ${text}`,
+      ),
+      ...choices,
     ],
   };
 }
 
-function proposeFromInventory(
+/** @param why the reason why the hosts are unknown */
+export function proposeSkeleton(tree: SourceTree, why: string): Proposal {
+  const playbooks = choosePlaybooks(tree);
+  const scripts = tree.paths.filter(
+    (path) => /\.(sh|bash|py)$/.test(path) || tree.text(path)?.startsWith('#!'),
+  );
+  const relevant = scripts.filter((path) =>
+    [CREATES_CLUSTER_PATTERN, SERVES_ENDPOINT_PATTERN].some((one) => one.test(tree.code(path))),
+  );
+  const files =
+    playbooks.candidates.length > 0 ? playbooks.candidates.flatMap((one) => one.files) : tree.paths;
+  const { set, defaults } = variablesOfFiles(tree, files);
+  const maker = findMachineMaker(tree, tree.paths);
+  const found =
+    relevant.length > 0
+      ? `found ${mentions(tree, relevant, /kubeadm/) ? 'kubeadm' : 'parts of a cluster'} in ${list(relevant)}`
+      : 'found no script that installs a cluster';
+  const ofScripts: ProposedCommand = {
+    hosts: FILL_IN,
+    run: FILL_IN,
+    comments: [`one line for each command, in order; ${found}`],
+  };
+  const text = textOf(tree, files);
+  return {
+    source: undefined,
+    os: chooseOs(text),
+    createsCluster: true,
+    hosts: [],
+    hostGap: `one line for each host; ${why}`,
+    endpoint: findEndpoint(tree, files, new Variables(set, defaults)),
+    commands:
+      playbooks.candidates.length > 0
+        ? [
+            ...requirementCommands(tree, placeOf(tree, playbooks)),
+            playbookCommand(tree, playbooks, 'name an inventory with the hosts above'),
+          ]
+        : [ofScripts],
+    notes:
+      maker === undefined
+        ? []
+        : [
+            `${maker} creates machines. A lab brings its own hosts, so name only the commands that install on them.`,
+          ],
+  };
+}
+
+function fromInventory(
   tree: SourceTree,
-  inventory: AnsibleInventory | undefined,
+  { chosen: inventory, candidates }: InventoryChoice,
   playbooks: PlaybookChoice,
   vagrant: Vagrantfile | undefined,
 ): Proposal {
-  const source = inventory?.path;
-  const ofHost = ({ name, variables }: InventoryHost): ReturnType<typeof flatten> =>
-    flatten({ ...variables, inventory_hostname: name }, `the variables of ${source ?? ''}`);
-  const resolve = (text: string, host: InventoryHost): string =>
-    new Variables(ofHost(host)).resolve(text)[0] ?? text;
-  const hosts = inventory ? hostsOfInventory(inventory, vagrant?.machines, resolve) : [];
-  // The variables of other inventories describe other clusters.
-  const paths = tree.paths.filter(
-    (path) => !inventory || !/(^|\/)(group_vars|host_vars|inventor(y|ies))\//.test(path),
+  if (!inventory) return proposeSkeleton(tree, chooseAmong(candidates.map(nameOfInventory)));
+  const source = nameOfInventory(inventory);
+  const { hosts, leftOut, vips } = hostsOfInventory(inventory, vagrant?.machines);
+  const files = [
+    ...new Set(
+      (playbooks.chosen.length > 0 ? playbooks.chosen : playbooks.candidates).flatMap((one) => one.files),
+    ),
+  ].filter((file) => !tree.entry(file).isIgnored);
+  const { set, defaults } = variablesOfFiles(tree, files);
+  const listed = inventory.hosts.flatMap(({ variables }) => flatten(variables, source));
+  const endpoint = findEndpoint(tree, files, new Variables(set, listed, defaults));
+  const text = textOf(tree, files);
+  const commands = requirementCommands(tree, placeOf(tree, playbooks));
+  const maker = findMachineMaker(
+    tree,
+    tree.paths.filter((path) => path.endsWith('.tf')),
   );
-  const used = playbooks.chosen?.files ?? [];
-  const [near, far] = [variablesOfFiles(tree, used), variablesOfFiles(tree, paths)];
-  const variables = new Variables(
-    near.set,
-    inventory?.hosts.flatMap(ofHost) ?? [],
-    near.defaults,
-    far.set,
-    far.defaults,
-  );
-  const addresses = hosts.map(({ address }) => address);
-  const endpoint = findEndpoint(tree, used.length > 0 ? used : paths, variables, addresses);
-  const scripts =
-    source === undefined ? [] : tree.below(source).filter((path) => tree.text(path)?.startsWith('#!'));
-  const listed = (inventory?.hosts ?? [])
-    .filter(isVipEntry)
-    .flatMap(({ name, variables: own }) => [own['ansible_host'] ?? name].filter(isLabAddress))
-    .map((value) => ({ value, source: source ?? '' }));
+  // What the roles from Galaxy do is unknown here, so the lab is left to find out.
+  const hasOtherRoles =
+    commands.some(({ run }) => run.includes('ansible-galaxy')) && !CREATES_CLUSTER_PATTERN.test(text);
   return {
     source,
-    hosts,
-    hostGaps:
-      countMasters(hosts) > 0
+    os: hasOtherRoles
+      ? {
+          value: 'debian:12',
+          source: 'assumed; delete this line if your roles expect hosts that have Kubernetes',
+        }
+      : chooseOs(text),
+    createsCluster: hasOtherRoles || CREATES_CLUSTER_PATTERN.test(text),
+    hosts: withFreeAddresses(
+      hosts,
+      `${text} ${listed.map(({ value }) => value).join(' ')}`,
+      vips[0] ?? endpoint.addresses[0]?.value,
+    ),
+    endpoint:
+      vips.length > 0 ? { ...endpoint, addresses: vips.map((value) => ({ value, source })) } : endpoint,
+    commands: [...commands, playbookCommand(tree, playbooks, inventory, leftOut)],
+    notes: [
+      ...(isSample(inventory)
+        ? [`${source} is only a sample. For your own inventory, use holdfast init --inventory.`]
+        : []),
+      ...(leftOut.length > 0
+        ? [`Left out, because their groups are no part of a cluster: ${list(leftOut)}`]
+        : []),
+      ...inventory.warnings.map((warning) => `Ansible warns about ${warning}`),
+      ...(maker === undefined
         ? []
-        : [inventory ? 'no group or host has the name of a control-plane node' : 'one line for each host'],
-    endpoint: listed.length > 0 ? { ...endpoint, addresses: listed } : endpoint,
-    commands: [playbookCommand(tree, playbooks, source, inventory?.variableFiles)],
-    notes:
-      scripts.length > 0
-        ? [`holdfast did not read the hosts of ${scripts.join(', ')}, which Ansible will run in the lab.`]
-        : [],
+        : [`${maker} creates machines. A lab brings its own hosts, so it is not run.`]),
+    ],
   };
 }
 
-function proposeFromVagrantfile(tree: SourceTree, file: Vagrantfile, playbooks: PlaybookChoice): Proposal {
-  const hosts = hostsOfVagrantfile(file.machines);
-  const { set, defaults } = variablesOfFiles(tree, tree.paths);
-  const passed = file.machines.flatMap(({ provisioners }) =>
-    provisioners.flatMap(({ options }) =>
-      ['env', 'extra_vars'].flatMap((key) => flatten(options.get(key), file.path)),
-    ),
-  );
-  const variables = new Variables(passed, flatten(file.variables, file.path), set, defaults);
-  const open = (comment: string): ProposedCommand => ({ run: FILL_IN, comments: [comment] });
-  const own = [...vagrantCommands({ tree, file, hosts }), ...file.gaps.provision.map(open)];
-  const runsAnsible = own.some(({ run }) => run.includes('ansible-playbook'));
-  const commands = [
-    ...own,
-    ...(playbooks.candidates.length > 0 && !runsAnsible ? [playbookCommand(tree, playbooks, undefined)] : []),
-  ];
-  const unused = tree.paths.filter(
-    (path) =>
-      path.endsWith('.sh') &&
-      runsKubeadm(tree.code(path)) &&
-      !tree.paths.some(
-        (other) =>
-          /Vagrantfile|\.(sh|ya?ml)$/.test(other) &&
-          other !== path &&
-          tree.code(other).includes(basename(path)),
+/** Returns the files that the commands name, directly or through a script or a playbook. */
+function filesRunBy(tree: SourceTree, commands: readonly ProposedCommand[]): readonly string[] {
+  const texts = commands.map(({ run }) => run);
+  const files = new Set<string>();
+  for (const text of texts)
+    for (const path of tree.paths) {
+      if (
+        files.has(path) ||
+        !/\.\w+$/.test(path) ||
+        !text.includes(text.includes('ansible-playbook') ? path : basename(path))
+      )
+        continue;
+      for (const one of text.includes('ansible-playbook') ? readPlaybook(tree, path).files : [path])
+        files.add(one);
+      if (path.endsWith('.sh')) texts.push(tree.code(path));
+    }
+  return [...files].filter((file) => !tree.entry(file).isIgnored);
+}
+
+function fromVagrantfile(
+  tree: SourceTree,
+  file: Vagrantfile,
+): Proposal & { readonly isIncomplete?: boolean } {
+  const { path, machines, error, notStarted } = file;
+  if (machines.length === 0)
+    return {
+      ...proposeSkeleton(
+        tree,
+        error === undefined ? `${path} starts no machine` : `Vagrant cannot load ${path}: ${error}`,
       ),
-  );
-  const missing =
-    file.machines.length === 0 ? [`${file.path} defines no machine; one line for each host`] : [];
-  return {
-    source: file.path,
-    hosts,
-    hostGaps: file.gaps.hosts.length > 0 ? file.gaps.hosts : missing,
-    endpoint: findEndpoint(
-      tree,
-      tree.paths,
-      variables,
-      hosts.map(({ address }) => address),
+      isIncomplete: true,
+    };
+  const hosts = hostsOfVagrantfile(machines);
+  const own = vagrantCommands({ tree, file, hosts });
+  const files = filesRunBy(tree, own);
+  const inline = own.map(({ run }) => run).join('\n');
+  const text = `${inline}\n${textOf(tree, files)}`;
+  const passed = machines.flatMap(({ provisioners }) =>
+    provisioners.flatMap(({ options }) =>
+      ['env', 'extra_vars'].flatMap((key) => flatten(options[key], path)),
     ),
-    commands:
-      commands.length > 0 ? commands : [open('the commands that install the cluster or its balancer')],
-    notes: [
-      ...(unused.length > 0
-        ? [`Vagrant does not run ${unused.join(', ')}. If no command runs kubeadm, holdfast does.`]
-        : []),
-      ...(file.path.includes('/')
-        ? [`If the scripts use /vagrant, run holdfast init in ${dirname(file.path)} instead.`]
-        : []),
+  );
+  const { set, defaults } = variablesOfFiles(tree, files);
+  const isIncomplete = !CREATES_CLUSTER_PATTERN.test(text);
+  const rest = isIncomplete ? proposeSkeleton(tree, '') : undefined;
+  const ansible = own.map(({ run }) => /^(?:\S+ )?ansible-playbook .* (\S+)$/.exec(run)?.[1]).find(Boolean);
+  const endpoint = findEndpoint(
+    tree,
+    rest ? tree.paths : files,
+    new Variables(passed, set, defaults),
+    inline,
+  );
+  const isOfApi = (name: string): boolean => endpoint.names.some(({ value }) => value === name);
+  const all = `${text}\n${rest ? textOf(tree, tree.paths) : ''}`;
+  return {
+    source: path,
+    isIncomplete,
+    os: chooseOs(
+      `${all}\n${isIncomplete ? 'kubeadm init' : ''}`,
+      machines.flatMap(({ box }) => box ?? []),
+    ),
+    createsCluster: true,
+    // Under Vagrant, only a machine itself knows its full name.
+    hosts: hosts.map((host) => ({ ...host, aliases: host.aliases.filter(isOfApi) })),
+    endpoint,
+    commands: [
+      ...(ansible === undefined
+        ? []
+        : requirementCommands(tree, { folder: dirname(path), playbookFolder: dirname(ansible) }).filter(
+            ({ run }) => !inline.includes(run),
+          )),
+      ...own,
+      ...(rest?.commands ?? []).map((one) =>
+        one.run.includes(FILL_IN)
+          ? {
+              ...one,
+              comments: ['vagrant up creates no cluster, so add what you run afterwards', ...one.comments],
+            }
+          : one,
+      ),
     ],
+    notes:
+      notStarted.length > 0 ? [`Left out, because vagrant up does not start them: ${list(notStarted)}`] : [],
   };
 }

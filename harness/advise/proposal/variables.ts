@@ -1,5 +1,5 @@
 // Looks up the variables of a repository by name, wherever they are set.
-import type { SourceTree } from '../../config/repository/source-tree.ts';
+import type { SourceTree } from './source-tree.ts';
 import { isMapping } from '../../config/yaml-documents.ts';
 
 export interface Variable {
@@ -9,8 +9,8 @@ export interface Variable {
   readonly file: string;
 }
 
-/** Matches {{ name | filter }}, #{name}, ${name} and $name. */
-const REFERENCE_PATTERN = /\{\{-?\s*\(?([\w.]+)\s*(?:\|.*?)?\}\}|#\{\$?(\w+)\}|\$\{(\w+)\}|\$(\w+)/g;
+/** Matches {{ name }}, also with a default, ${name} and $name. Any other filter may change the value. */
+const REFERENCE_PATTERN = /\{\{-?\s*([\w.]+)\s*(?:\|\s*default\([^|]*?)?\}\}|\$\{(\w+)\}|\$(\w+)/g;
 const ASSIGNMENT_PATTERN =
   /^[ \t]*(?:export +|readonly +)?(\w+)=["']?(?:\$\{\w+:?[-=])?([^\s"';]+?)\}?["']?(?:\s|$)/gm;
 const MAX_REFERENCE_DEPTH = 4;
@@ -24,7 +24,7 @@ export class Variables {
   }
 
   /** Returns several values if the repository sets the variable in several ways. */
-  get(name: string): readonly Variable[] {
+  #get(name: string): readonly Variable[] {
     return (
       this.#layers
         .map((layer) => layer.filter((one) => one.name === name))
@@ -32,15 +32,10 @@ export class Variables {
     );
   }
 
-  matching(pattern: RegExp): readonly Variable[] {
-    const names = new Set(this.#layers.flat().flatMap(({ name }) => (pattern.test(name) ? name : [])));
-    return [...names].flatMap((name) => this.get(name));
-  }
-
-  /** Returns what the text may become. References to unknown variables stay, and filters are ignored. */
+  /** Returns what the text may become. References to unknown variables stay. */
   resolve(text: string, depth = 0): readonly string[] {
     for (const found of depth < MAX_REFERENCE_DEPTH ? text.matchAll(REFERENCE_PATTERN) : []) {
-      const values = new Set(this.get(found.slice(1).find(Boolean) ?? '').map(({ value }) => value));
+      const values = new Set(this.#get(found.slice(1).find(Boolean) ?? '').map(({ value }) => value));
       values.delete(found[0]);
       if (values.size > 0)
         return [...values].slice(0, 5).flatMap((value) =>
@@ -56,12 +51,8 @@ export class Variables {
 
 export function flatten(value: unknown, file: string, name = ''): readonly Variable[] {
   if (typeof value === 'string' || typeof value === 'number') return [{ name, value: String(value), file }];
-  const entries: readonly (readonly [unknown, unknown])[] =
-    value instanceof Map ? [...value] : isMapping(value) ? Object.entries(value) : [];
-  return entries.flatMap(([key, one]) =>
-    typeof key === 'string'
-      ? flatten(one, file, name === '' ? key.replace(/^\$/, '') : `${name}.${key}`)
-      : [],
+  return Object.entries(isMapping(value) ? value : {}).flatMap(([key, one]) =>
+    flatten(one, file, name === '' ? key : `${name}.${key}`),
   );
 }
 
@@ -83,6 +74,7 @@ export function variablesOfFiles(
   paths: readonly string[],
 ): Record<'set' | 'defaults', readonly Variable[]> {
   const all = paths.flatMap((file) => {
+    if (/(^|\/)(tasks|handlers|files|templates|meta)\/.*\.ya?ml$/.test(file)) return [];
     if (/\.ya?ml$|_vars\//.test(file))
       return [...flatten(tree.yaml(file), file), ...variablesOfPlays(tree.yaml(file), file)];
     if (!/\.(sh|bash|env|conf)$|(^|\/)\.env/.test(file)) return [];

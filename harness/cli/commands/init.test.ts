@@ -21,6 +21,7 @@ beforeEach(() => {
   writeFileSync('hosts', HOSTS);
   return () => {
     vi.restoreAllMocks();
+    vi.unstubAllEnvs();
     process.chdir(before);
     rmSync(folder, { recursive: true });
   };
@@ -34,38 +35,33 @@ async function init(...words: readonly string[]): Promise<string> {
   return write.mock.calls.map(([text]) => String(text)).join('');
 }
 
-test('writes a topology that a lab accepts, and never overwrites it', async () => {
-  symlinkSync('.', 'loop');
-  expect(await init()).toBe(
-    'created lab.yaml from hosts, with 2 hosts and 1 command\n→ holdfast run --topology lab.yaml --dry-run\n',
+test('without Docker, writes a skeleton that says why, and never overwrites it', async () => {
+  vi.stubEnv('DOCKER_HOST', 'unix:///nonexistent').stubEnv(
+    'HOLDFAST_STATE_DIR',
+    join(process.cwd(), 'state'),
   );
-  expect(loadTopology('lab.yaml', 'lab').topology).toMatchObject({
-    vip: { address: '10.1.0.10' },
-    provision: { commands: [{ run: 'ansible-playbook -i hosts site.yml' }] },
-  });
+  expect(await init()).toMatch(/skeleton.*\ncreated holdfast.yaml\n[^]*only in a container of Docker/);
+  expect(() => loadTopology('lab.yaml', 'lab')).toThrow(/lab.yaml:\d+:\d+: hosts\[0\].name: found FILL_IN/);
   writeFileSync('lab.yaml', 'mine');
   await expect(init()).rejects.toMatchObject({ exitCode: 3, message: 'lab.yaml already exists' });
   expect(readFileSync('lab.yaml', 'utf8')).toBe('mine');
 });
 
-test('lists the lines to fill in, and the topology is refused until then', async () => {
-  writeFileSync('site.yml', `${PLAY}  vars_files: [vault.yml]\n`);
-  writeFileSync('vault.yml', '$ANSIBLE_VAULT;1.1;AES256\n00\n');
-  expect(await init()).toMatch(/Replace FILL_IN in 1 line:\n {2}lab.yaml:8: /);
-  expect(() => loadTopology('lab.yaml', 'lab')).toThrow(/lab.yaml:8:\d+: provision\[0\].run: found FILL_IN/);
-});
-
-test('says so if the hosts of the repository make no lab', async () => {
-  writeFileSync('hosts', HOSTS.replace('0.12', '0.11'));
-  expect(await init()).toMatch(/Edit the file before you run it:\n.*\nlab.yaml:6:/);
-});
-
-test('runs neither a dynamic inventory nor the commands of a Vagrantfile', async () => {
-  writeFileSync('hosts', '#!/bin/sh\ntouch ran\n', { mode: 0o755 });
-  writeFileSync('Vagrantfile', 'system("touch ran")\n`touch ran`\nFile.write("ran", "")\n');
-  await expect(init('--inventory', 'hosts')).rejects.toThrow(/found no hosts in hosts/);
-  expect(await init()).toContain('FILL_IN');
-  expect(existsSync('ran')).toBe(false);
+test('a repository of scripts gets a skeleton with its endpoint, which a lab accepts once it is filled in', async () => {
+  rmSync('hosts');
+  rmSync('site.yml');
+  symlinkSync('.', 'loop');
+  writeFileSync(
+    'install.sh',
+    'VIP=10.1.0.10\nvirt-install cp1\nkubeadm init --control-plane-endpoint $VIP:6443\n',
+  );
+  expect(await init()).toMatch(/install.sh creates machines[^]*found kubeadm in install.sh/);
+  const values = ['cp1', '10.1.0.11', 'all', 'install.sh'];
+  writeFileSync(
+    'lab.yaml',
+    readFileSync('lab.yaml', 'utf8').replaceAll('FILL_IN', () => values.shift() ?? ''),
+  );
+  expect(loadTopology('lab.yaml', 'lab').topology.vip.address).toBe('10.1.0.10');
 });
 
 test('with a folder, creates the examples also in such a repository', async () => {

@@ -4,26 +4,27 @@ import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Command, Option } from 'commander';
-import { proposeLab } from '../../advise/proposal/propose.ts';
-import { type Proposal, renderProposal } from '../../advise/proposal/render.ts';
+import { proposeForRepository } from '../../advise/proposal/init.ts';
+import { renderProposal } from '../../advise/proposal/render.ts';
 import { FILL_IN } from '../../config/open-values.ts';
 import { parseTopology } from '../../config/read-topology.ts';
-import { ignoredPathsIn, listRepository } from '../../config/lab-files/repository.ts';
-import { readSourceTree } from '../../config/repository/source-tree.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
-import { findSettingsFile, SETTINGS_FILE } from '../../config/project.ts';
+import { findSettingsFile, LAB_FILE, SETTINGS_FILE } from '../../config/project.ts';
 import { UsageError } from '../../util/errors.ts';
+import { runInterruptibly } from '../../util/processes/interruptible.ts';
+import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { pluralize } from '../../util/text.ts';
 import { CLUSTER_FLAG } from '../flags/options.ts';
 import { createNotePrinter, printText } from '../terminal/outputs.ts';
+import { terminalProgressHooks } from '../terminal/terminal-view.ts';
+import { withDefaultHooks } from '../../run/caller.ts';
 
 const EXAMPLES_FOLDER = fileURLToPath(new URL('../../../fixtures/init/', import.meta.url));
 
-const LAB_FILE = 'lab.yaml';
-
 const INIT_HELP = `
-In a repository that installs a cluster with Ansible or Vagrant, holdfast proposes lab.yaml from the inventory or the Vagrantfile. It runs
-none of your files, and writes ${FILL_IN} where it cannot tell (see docs/provision.md). Elsewhere, or with a folder, it creates example scenarios.
+holdfast writes lab.yaml and holdfast.yaml for the repository in this folder. It asks Ansible about the inventory and Vagrant about the
+Vagrantfile, in a container without a network, and writes ${FILL_IN} where it cannot tell (see docs/provision.md). With a folder, it creates
+example scenarios instead.
 
 With --cluster, holdfast writes lab.yaml, kubeadm.yaml and the files of keepalived, kube-vip, HAProxy and nginx for a lab that copies an
 attached kubeadm cluster, with at most two workers. It only reads the cluster, replaces passwords and tokens by placeholders, and writes
@@ -46,10 +47,7 @@ interface InitFlags {
 
 export function defineCommand(command: Command): void {
   command
-    .argument(
-      '[folder]',
-      'where to create the examples (default: chaos), or the copy with --cluster (default: lab)',
-    )
+    .argument('[folder]', 'where to create example scenarios, or the copy with --cluster (default: lab)')
     .option(
       '--inventory <path>',
       'Ansible inventory or Vagrantfile for lab.yaml, if the repository has several',
@@ -70,43 +68,54 @@ async function initAction(folder: string | undefined, flags: InitFlags): Promise
       },
     );
   if (from !== undefined) return createCopy(from, folder ?? 'lab');
-  const named = inventory === undefined ? undefined : relative('.', inventory) || '.';
-  const proposal = folder === undefined ? proposeLab(readSourceTree('.'), named) : undefined;
-  return proposal ? createLab(withIgnoredPaths(proposal)) : createExamples(folder ?? 'chaos');
+  if (folder !== undefined) return createExamples(folder);
+  return createLab(inventory === undefined ? undefined : relative('.', inventory) || '.');
 }
 
-/** The lab gets a file that Git ignores, such as an inventory, only if its command names it. */
-function withIgnoredPaths(proposal: Proposal): Proposal {
-  const [folder, copied] = [process.cwd(), listRepository(process.cwd())];
-  const commands = proposal.commands.map((command) => {
-    const paths = [...new Set([...(command.with ?? []), ...ignoredPathsIn(command.run, folder, copied)])];
-    return paths.length > 0 ? { ...command, with: paths } : command;
-  });
-  return { ...proposal, commands };
-}
-
-async function createLab(proposal: Proposal): Promise<void> {
+async function createLab(named: string | undefined): Promise<void> {
+  if (existsSync(LAB_FILE))
+    throw new UsageError(`${LAB_FILE} already exists`, {
+      hint: 'rename it to get a new proposal; holdfast init chaos creates example scenarios',
+    });
+  const progress = new TerminalProgress({ isBrief: true });
+  const proposal = await runInterruptibly(progress, (signal) =>
+    proposeForRepository(named, withDefaultHooks(terminalProgressHooks(progress, signal))),
+  );
   const text = renderProposal(proposal);
   await writeFile(LAB_FILE, text, { flag: 'wx' }).catch((cause: unknown) => {
-    throw (cause as NodeJS.ErrnoException).code === 'EEXIST'
-      ? new UsageError(`${LAB_FILE} already exists`, {
-          hint: 'rename it to get a new proposal; holdfast init chaos creates example scenarios',
-        })
-      : new UsageError(`cannot write ${LAB_FILE}`, { cause });
+    throw new UsageError(`cannot write ${LAB_FILE}`, { cause });
   });
   const open = text
     .split('\n')
     .flatMap((line, index) => (line.includes(FILL_IN) ? `  ${LAB_FILE}:${index + 1}: ${line.trim()}` : []));
   const { source, hosts, commands, notes } = proposal;
+  const variables = [...new Set(commands.flatMap((one) => one.with ?? []))].filter(
+    (name) => /^[A-Z\d_]+$/.test(name) && name !== FILL_IN,
+  );
   const lines = [
-    `created ${LAB_FILE}${source === undefined ? '' : ` from ${source}`}, with ${pluralize(hosts.length, 'host')} and ${pluralize(commands.length, 'command')}`,
+    source === undefined
+      ? `created a skeleton of ${LAB_FILE}`
+      : `created ${LAB_FILE} from ${source}, with ${pluralize(hosts.length, 'host')} and ${pluralize(commands.length, 'command')}`,
+    ...(await createSettings()),
     ...notes,
+    ...(variables.length > 0
+      ? [
+          `Set these variables for a run, because their values stay out of ${LAB_FILE}: ${variables.join(', ')}`,
+        ]
+      : []),
     ...(open.length > 0
       ? [`Replace ${FILL_IN} in ${pluralize(open.length, 'line')}:`, ...open]
       : problemsOfLab(text)),
-    `→ ${pasteableCommand(['holdfast', 'run', '--topology', LAB_FILE, '--dry-run'])}`,
+    '→ holdfast run',
   ];
   printText(lines.join('\n'));
+}
+
+/** Returns the line that tells the user, unless the project has its settings already. */
+async function createSettings(): Promise<readonly string[]> {
+  if (findSettingsFile() !== undefined) return [];
+  await copyFile(join(EXAMPLES_FOLDER, SETTINGS_FILE), SETTINGS_FILE, constants.COPYFILE_EXCL);
+  return [`created ${SETTINGS_FILE}`];
 }
 
 function problemsOfLab(text: string): readonly string[] {
@@ -129,12 +138,10 @@ async function createExamples(folder: string): Promise<void> {
     });
   }
   await mkdir(folder, { recursive: true });
-  const created = findSettingsFile() !== undefined ? scenarios : [SETTINGS_FILE, ...scenarios];
-  for (const path of created) {
-    await copyFile(join(EXAMPLES_FOLDER, path.split('/').at(-1) ?? ''), path, constants.COPYFILE_EXCL);
-  }
-  const lines = created.map((path) => `created ${path}\n`).join('');
-  printText(`${lines}→ ${pasteableCommand(['holdfast', 'run', ...scenarios, '--dry-run'])}\n`);
+  for (const name of examples)
+    await copyFile(join(EXAMPLES_FOLDER, name), join(folder, name), constants.COPYFILE_EXCL);
+  const lines = [...(await createSettings()), ...scenarios.map((path) => `created ${path}`)];
+  printText([...lines, `→ ${pasteableCommand(['holdfast', 'run', ...scenarios, '--dry-run'])}`].join('\n'));
 }
 
 async function createCopy(cluster: string, folder: string): Promise<void> {

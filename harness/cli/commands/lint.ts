@@ -1,5 +1,7 @@
 // holdfast lint: checks a topology, the configuration files of hosts, or a running cluster, without changing anything.
 import type { Command } from 'commander';
+import { findBuiltLab } from '../../advise/built-lab.ts';
+import { defaultTopology } from '../../config/project.ts';
 import { lint } from '../../advise/lint-files.ts';
 import {
   hasLintFailed,
@@ -44,7 +46,7 @@ Exit code: 0 without findings, or with notes and accepted findings only; 1 for w
 cluster failed, or a relevant file could not be checked; 3 if no subject is known, or one cannot be read. Missing rights do not change it.
 
 Examples:
-  holdfast lint                                          check the default topology
+  holdfast lint                                          check the project's lab.yaml, or else reference
   holdfast lint --topology three-etcd --json
   holdfast lint master1/keepalived.conf master2/keepalived.conf master3/keepalived.conf
   holdfast lint keepalived.conf haproxy.cfg
@@ -101,12 +103,17 @@ export function defineCommand(command: Command): void {
 async function lintAction(subjects: readonly string[], flags: LintFlags): Promise<void> {
   if (flags.drain)
     throw new UsageError('--drain needs --without', { hint: 'for example --without worker-1 --drain' });
+  const isRunning = (flags.cluster ?? flags.context ?? flags.kubeconfig) !== undefined;
+  const files = subjects.length > 0 ? subjects : [defaultTopology()];
   const settings = announceSettingsFile(flags, flags.topology?.[0]);
   const known = loadAcceptedFindings(settings);
   const acceptor = flags.accept && createAcceptor(settings);
-  const running = await readRunningClusterSnapshot(subjects, flags);
+  const built = isRunning ? undefined : await findBuiltLab(files, createNotePrinter(flags.quiet));
+  const running = await (built === undefined
+    ? readRunningClusterSnapshot(subjects, flags)
+    : readRunningClusterSnapshot([], { ...flags, cluster: built }));
   const lintWith = (accept: readonly AcceptedFinding[]): readonly LintReport[] =>
-    running ? [lintSnapshot(running, accept)] : lint(subjects.length > 0 ? subjects : ['reference'], accept);
+    running ? [lintSnapshot(running, accept)] : lint(files, accept);
   const written = acceptor?.write(lintWith(known).flatMap(({ findings }) => findings.filter(isOpenFinding)));
   const accept = written?.entries ?? known;
   const reports = withUnmatchedAcceptances(lintWith(accept), accept);

@@ -5,6 +5,8 @@ import { OPEN_CONNECTIONS_CAPABILITY } from '../../model/silence.ts';
 import { UsageError } from '../../util/errors.ts';
 import { CLUSTER_FLAG, jsonFlag, topologiesFlag } from '../flags/options.ts';
 import { alignColumns, createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
+import { findBuiltLab } from '../../advise/built-lab.ts';
+import { defaultTopology } from '../../config/project.ts';
 import { loadDesigns } from '../../advise/designs.ts';
 
 const PREDICT_HELP = `
@@ -18,7 +20,7 @@ With several topologies, or with --changes, only the outage of the API is shown,
 on a lab.
 
 Examples:
-  holdfast predict                          predict for the default topology
+  holdfast predict                          predict for the project's lab.yaml, or else for reference
   holdfast predict --topology reference --topology three-etcd
   holdfast predict --topology prod.yaml cp-*/keepalived.conf haproxy.cfg
   holdfast predict --cluster prod           predict for an attached cluster, as it is now
@@ -53,10 +55,10 @@ export function defineCommand(command: Command): void {
         if (cluster !== undefined && names.length > 0) {
           throw new UsageError('--cluster cannot be combined with topologies');
         }
+        const [note, subjects] = [createNotePrinter(quiet), names.length > 0 ? names : [defaultTopology()]];
+        const running = cluster ?? (await findBuiltLab(subjects, note));
         const designs =
-          cluster === undefined
-            ? loadDesigns(names.length > 0 ? names : ['reference'], createNotePrinter(quiet))
-            : [await readClusterDesign(cluster, createNotePrinter(quiet))];
+          running === undefined ? loadDesigns(subjects, note) : [await readClusterDesign(running, note)];
         if (changes) {
           const predicted = await Promise.all(designs.map(predictChanges));
           printResult(output, predicted.flat(), predicted.map(renderChangePredictions).join('\n'));

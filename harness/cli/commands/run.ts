@@ -1,9 +1,10 @@
 // holdfast run: runs scenarios on a cluster and reports the results.
 import type { Command } from 'commander';
-import { DEFAULT_SUITE, SUITES } from '../../../scenarios/suites.ts';
+import { DEFAULT_SUITE, SHORT_JOB, SUITES } from '../../../scenarios/suites.ts';
 import { planChange } from '../../advise/change-plan.ts';
 import { preview } from '../../advise/preview.ts';
 import { tryChange } from '../../advise/try-change.ts';
+import { defaultTopology } from '../../config/project.ts';
 import { pasteableCommand } from '../../hosts/host.ts';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
 import { openFindingsOf } from '../../judge/user-files/user-files.ts';
@@ -36,7 +37,7 @@ interface RunFlags extends ProgressFlags {
 }
 
 const RUN_HELP = `
-Without --cluster, it uses the lab of \`holdfast up\`, or builds one and removes it.
+Without --cluster, it uses the lab of \`holdfast up\`, or builds one from the project's lab.yaml and removes it.
 Exit code: 0 pass, 1 fail, 2 inconclusive or invalid, or cleanup failed.
 
 Examples:
@@ -50,7 +51,10 @@ Examples:
 export function defineCommand(command: Command): void {
   addFlags(command, CHANGE_OPTIONS)
     .argument('[scenario...]', 'scenarios or suites to run (see holdfast list), or files of your own')
-    .option('--suite <name>', `suite to run (default: ${DEFAULT_SUITE})`)
+    .option(
+      '--suite <name>',
+      `suite to run (default: ${SHORT_JOB} for your own lab, or else ${DEFAULT_SUITE})`,
+    )
     .addOption(acceptFindingsFlag())
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
@@ -61,7 +65,7 @@ export function defineCommand(command: Command): void {
 
 async function runAction(names: readonly string[], flags: RunFlags): Promise<void> {
   const { changes, ...options } = requestFromFlags(CHANGE_OPTIONS, flags);
-  const settings = loadSettings(options.settings, options.topology);
+  const settings = loadSettings(options.settings, options.topology ?? defaultTopology());
   const { cluster, shard } = options;
   const scenarios = selectedScenarioNames(names, flags.suite);
   if (flags.acceptFindings && (changes || flags.dryRun)) {

@@ -1,4 +1,5 @@
 // Computes every number and verdict of result.json from the record alone, so a run can be judged again at any time.
+import { awaitsProvision } from '../../domain/topology/provision.ts';
 import { predictSingleLosses } from '../../model/single-losses.ts';
 import type { RunLevelRecord, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
@@ -241,9 +242,11 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
       timers: listClusterTimers(run.topology, latestVrrpInstances(events)),
       unknown: run.topology.cluster.unknown,
     }),
-    design: eventsOfType(events, 'scenario.started').some(({ changedByOthers }) => changedByOthers)
-      ? undefined
-      : predictSingleLosses(recordedCluster(frame), latestVrrpInstances(events)),
+    design:
+      awaitsProvision(run.topology) ||
+      eventsOfType(events, 'scenario.started').some(({ changedByOthers }) => changedByOthers)
+        ? undefined
+        : predictSingleLosses(recordedCluster(frame), latestVrrpInstances(events)),
     ...(run.change && { change: compareDesignChange(run.change, scenarios) }),
     scenarios,
     noise: summarizeNoise(events),
@@ -320,6 +323,11 @@ function whyEndedEarly(
     const seconds = ((last.atMs - run.atMs) / 1000).toFixed(1);
     return `the record ends ${seconds} s into the run, after ${last.type}: the run was killed or is still running`;
   }
+  const lacking = scenarios.find(
+    ({ name, unavailable }) =>
+      unavailable !== undefined && run.plan.includes(name) && run.optional?.includes(name) === false,
+  );
+  if (lacking) return `${lacking.name} could not run: ${lacking.unavailable}`;
   const begun = scenarios.filter(({ attempt = 1 }) => attempt === 1);
   const missing = run.plan.length - begun.length;
   return missing > 0 ? `${missing} of ${run.plan.length} scenarios were not started` : undefined;

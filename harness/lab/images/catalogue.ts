@@ -87,6 +87,7 @@ export function imageSpecs(
     ...dnsImageSpecs(official, hasPackages),
     dockerfileSpec('observer', 'observer', fromBase),
     dockerfileSpec('haproxy', 'haproxy', fromBase),
+    dockerfileSpec('reader', 'reader', fromDebian),
     ...hostSystemSpecs(profile.programs),
     // These images have the programs of Debian 12, whatever the Kubernetes release.
     dockerfileSpec('no-newer-programs', 'newer-programs', fromDebian),

@@ -7,7 +7,13 @@ export {
   LOGAPI_IMAGES,
   type HostImage,
 } from './catalogue.ts';
-export { ensureImages, missingImages, type EnsureImagesOptions, type LabImageSet } from './ensure-images.ts';
+export {
+  ensureImages,
+  ensureImagesByName,
+  missingImages,
+  type EnsureImagesOptions,
+  type LabImageSet,
+} from './ensure-images.ts';
 export { ensureVagrantBox, removeBoxes } from './box.ts';
 export { kubeVipArchive } from './kube-vip-image.ts';
 export { openPortableHostFiles } from './portable.ts';

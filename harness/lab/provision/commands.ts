@@ -35,7 +35,8 @@ const MANUAL = 'docs/provision.md';
 /** The arguments are left out, because they may be secret. */
 export function nameOfCommand({ run }: ProvisionCommand, index: number, key = 'provision'): string {
   const words = run
-    .replace(/^\s*cd \S+ +&&/, '')
+    .replace(/^\s*cd \S+ +&&( set \+e;?)?/, '')
+    .replace(/^\s*sudo -Hu vagrant env|~-\//g, '')
     .replaceAll(/=(\$\([^)]*\)|"[^"]*"|'[^']*')/g, '=')
     .trim()
     .split(/\s+/);

@@ -1,6 +1,7 @@
 // `holdfast up`: creates a lab that keeps running after the command has ended, or installs the application again in such a lab.
 import { join } from 'node:path';
 import { surveyOrLoadDescription } from '../../cluster/survey/known-cluster.ts';
+import { defaultTopology } from '../../config/project.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { stateDirectory } from '../../hosts/state-directory.ts';
@@ -52,7 +53,8 @@ export function createPersistentLab(
   hooks: CallerHooks = {},
 ): Promise<CreatedLab> {
   requireValidOptions('create', CREATE_OPTIONS, request);
-  return withDockerEngine(() => createLab(request, withDefaultHooks(hooks)));
+  const topology = request.topology ?? defaultTopology();
+  return withDockerEngine(() => createLab({ ...request, topology }, withDefaultHooks(hooks)));
 }
 
 async function createLab(request: CreateRequest, caller: Required<CallerHooks>): Promise<CreatedLab> {

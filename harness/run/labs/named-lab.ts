@@ -5,7 +5,7 @@ import { type DescribedTopology, requireDescribedTopology } from '../../domain/t
 import { readCreationMarker } from '../../lab/build/marker.ts';
 import { providerDefinition, topologyPurposeOf } from '../../lab/providers/providers.ts';
 import { UsageError } from '../../util/errors.ts';
-import { type RunRequest, RUN_OPTIONS } from '../options/options.ts';
+import type { RunRequest } from '../options/options.ts';
 import { type FoundTestbed, withTestbed, findNamedCluster } from '../testbeds/find.ts';
 import { openLabAccess } from './access/kubeconfig.ts';
 import type { ClusterBuildMethod } from './cluster-builder.ts';
@@ -41,9 +41,7 @@ export async function resolveNamedLab(found: FoundTestbed, request: RunRequest):
     Promise.all([readCreationMarker(lab), readLabUse(lab)]),
   );
   if (name === undefined) throw unusable('is incomplete, has been upgraded, or has had a drill');
-  // The command line fills in the default of --topology.
-  const isGiven = request.topology !== undefined && request.topology !== RUN_OPTIONS.topology.default;
-  const topologySource = isGiven ? request.topology : use.topology;
+  const topologySource = request.topology ?? use.topology;
   const plan =
     topologySource === undefined ? undefined : loadTopology(topologySource, topologyPurposeOf(kind)).topology;
   const changed = plan ? changedTopologyKeys(descriptor, plan) : [];

@@ -7,6 +7,7 @@ import { stateDirectory } from '../../hosts/state-directory.ts';
 import {
   ensureVagrantBox,
   ensureImages,
+  ensureImagesByName,
   type EnsureImagesOptions,
   type HostImage,
   imageRegistry,
@@ -81,6 +82,18 @@ export async function prepareImages(
       ...(images.control !== undefined && { control: await extend(images.control) }),
     };
   });
+}
+
+/** Starts the Docker Engine, and returns the image with Ansible and Vagrant for `holdfast init`. */
+export async function prepareReaderImage(
+  phase: PhaseRunner,
+  signal: AbortSignal,
+): Promise<{ readonly docker: EnsureImagesOptions['docker']; readonly image: string }> {
+  const prepared = await prepareImageBuild(undefined, phase, signal, undefined);
+  const [image = ''] = await phase('images', (progress) =>
+    ensureImagesByName({ ...prepared, progress }, ['reader']),
+  );
+  return { docker: prepared.docker, image };
 }
 
 /**

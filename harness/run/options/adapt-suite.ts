@@ -1,11 +1,12 @@
 // Adapts a suite to the design of a cluster: replaces each scenario that assumes another design by its substitute, or leaves it out.
-import { SUBSTITUTES } from '../../../scenarios/suites.ts';
+import { substitutesOf } from '../../../scenarios/suites.ts';
 import type { Description } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
 import { assumedRolesFromTopology } from '../../scenario/assumed-roles.ts';
 import { loadScenario } from '../../scenario/files.ts';
 import { resolveTargets } from '../../scenario/targets.ts';
 import { EnvironmentError } from '../../util/errors.ts';
+import { filterAsync } from '../../util/filter-async.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 
@@ -34,9 +35,11 @@ export async function adaptScenariosToDesign(
   for (const name of names.filter((one) => !fixed.includes(one))) {
     const why = await whyDesignExcludes(name, topology);
     if (why === undefined) continue;
-    const substitute = SUBSTITUTES[name];
-    const fits = substitute !== undefined && (await whyDesignExcludes(substitute, topology)) === undefined;
-    unfit.push({ name, why, substitute: fits ? substitute : undefined });
+    const [substitute] = await filterAsync(
+      substitutesOf(name),
+      async (one) => (await whyDesignExcludes(one, topology)) === undefined,
+    );
+    unfit.push({ name, why, substitute });
   }
   if (unfit.length === 0) return { scenarios: names };
   const chosen = names.flatMap((name) => {

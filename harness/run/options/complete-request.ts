@@ -1,7 +1,16 @@
 // Validates the request for a run and fills in its defaults, before any cluster is changed.
+import { basename } from 'node:path';
+import { defaultTopology, LAB_FILE } from '../../config/project.ts';
 import { awaitsProvision } from '../../domain/topology/provision.ts';
-import { ADAPTIVE_SUITES, DEFAULT_SUITE, SUBSTITUTES, SUITES } from '../../../scenarios/suites.ts';
-import { loadTopology } from '../../config/read-topology.ts';
+import {
+  ADAPTIVE_SUITES,
+  DEFAULT_SUITE,
+  SHORT_JOB,
+  SUBSTITUTES,
+  substitutesOf,
+  SUITES,
+} from '../../../scenarios/suites.ts';
+import { isTopologyPath, loadTopology } from '../../config/read-topology.ts';
 import type { Description, TestbedDescriptor } from '../../domain/description.ts';
 import { missingRequirement } from '../../domain/facts.ts';
 import {
@@ -48,6 +57,8 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   readonly scenarios: readonly string[];
   /** Set if `scenarios` contains only one shard of the whole run. */
   readonly shard?: ShardOfRun | undefined;
+  /** The scenarios that may be unavailable in a run that passes. */
+  readonly optional: readonly string[];
   readonly repeat: number;
   readonly retries: number;
   readonly topology: DescribedTopology;
@@ -94,17 +105,19 @@ const ALL_SCENARIOS_SUITE = 'all';
  * @throws UsageError or EnvironmentError if the request cannot be carried out
  */
 export async function resolveRunRequest(
-  request: RunRequest,
+  given: RunRequest,
   note: (text: string) => void,
   isPreview = false,
 ): Promise<ResolvedRunRequest> {
-  requireValidOptions('run', RUN_OPTIONS, request);
-  const { scenarios: names = [], shard, cluster } = request;
+  requireValidOptions('run', RUN_OPTIONS, given);
+  const { shard, cluster } = given;
+  const request = cluster === undefined ? { ...given, topology: given.topology ?? defaultTopology() } : given;
   const found = cluster === undefined ? undefined : await findNamedCluster(cluster, note);
   const lab = found?.descriptor.topology.cluster.isLab ? await resolveNamedLab(found, request) : undefined;
   const attached = lab ? undefined : found?.descriptor;
   const settings = loadSettings(request.settings, lab?.topologySource ?? request.topology);
-  const command = request.command ?? equivalentCommandLine(['run', ...names], RUN_OPTIONS, request);
+  const command =
+    request.command ?? equivalentCommandLine(['run', ...(given.scenarios ?? [])], RUN_OPTIONS, given);
   const whole = await fillRequestDefaults(
     { ...withSettings(request, settings), command },
     attached,
@@ -112,11 +125,24 @@ export async function resolveRunRequest(
     isPreview,
   );
   if (settings.file !== undefined && !isPreview) note(`settings: ${settings.file}`);
+  if (given.topology === undefined && isTopologyPath(request.topology ?? ''))
+    note(`topology: ${request.topology}`);
+  const names = scenariosOrDefault(given.scenarios, whole);
   const isSelected = attached && (names.length === 0 || names.includes(ALL_SCENARIOS_SUITE));
   const selected = isSelected
     ? await dropImpossibleScenarios(names.length === 0 ? await substituteImpossibleScenarios(whole) : whole)
     : await adaptSuites(whole, names);
   return limitToShard(selected, shard);
+}
+
+/** A lab of the user's own design gets the short job. Any other cluster gets the default suite. */
+function scenariosOrDefault(
+  names: readonly string[] = [],
+  { topology, topologySource = '' }: Pick<ResolvedRunRequest, 'topology' | 'topologySource'>,
+): readonly string[] {
+  return names.length === 0 && (topology.userFiles !== undefined || basename(topologySource) === LAB_FILE)
+    ? [SHORT_JOB]
+    : names;
 }
 
 function limitToShard(whole: ResolvedRunRequest, shard: Shard | undefined): ResolvedRunRequest {
@@ -155,7 +181,9 @@ async function fillRequestDefaults(
       !attached && !isPreview,
     ));
   const { load, notes } = capLoadAtLimit(request, maxLoadPerS({ provider: kind.name, topology }, request));
-  const chosen = resolveScenarioNames(scenarios);
+  const topologySource = attached ? undefined : (lab?.topologySource ?? request.topology);
+  const names = scenariosOrDefault(scenarios, { topology, topologySource });
+  const chosen = resolveScenarioNames(names);
   const ofLimits = warnOfUnknownScenarios(limits, [...builtInScenarioNames(), ...chosen.map(scenarioName)]);
   return {
     ...request,
@@ -166,7 +194,8 @@ async function fillRequestDefaults(
     topology: existing ? topology : describePlan({ ...topology, kubernetesVersion: build.kubernetesVersion }),
     build,
     providerName: kind.name,
-    ...(attached ? { attached } : { topologySource: lab?.topologySource ?? request.topology }),
+    ...(attached ? { attached } : { topologySource }),
+    optional: optionalScenariosOf(names),
     ...(lab && { lab: lab.descriptor }),
     seed: request.seed ?? RUN_OPTIONS.seed.default,
     safety: pickOptions(SAFETY_OPTIONS, request),
@@ -196,6 +225,20 @@ export function scenariosWithRepeats({
   scenarios,
 }: Pick<ResolvedRunRequest, 'repeat' | 'scenarios'>): readonly string[] {
   return Array.from({ length: repeat }, () => scenarios).flat();
+}
+
+/** A suite may have scenarios for other clusters. One that the user names, or that the short job needs, must run. */
+function optionalScenariosOf(names: readonly string[]): readonly string[] {
+  const suites = (names.length > 0 ? names : [DEFAULT_SUITE]).filter(
+    (name) => name !== SHORT_JOB && scenariosOfSuite(name),
+  );
+  const required = names
+    .filter((name) => !suites.includes(name))
+    .flatMap((name) => scenariosOfSuite(name) ?? scenarioName(name));
+  const ofSuites = suites
+    .flatMap((name) => scenariosOfSuite(name) ?? [])
+    .flatMap((name) => [name, ...substitutesOf(name)]);
+  return [...new Set(ofSuites)].filter((name) => !required.includes(name));
 }
 
 /**

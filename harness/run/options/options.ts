@@ -54,10 +54,11 @@ export const PROFILE_OPTIONS = {
 };
 
 const LAB_OPTIONS = {
-  topology: {
-    ...defineOption('--topology <name|file>', TEXT_VALUE, 'cluster topology, see holdfast list'),
-    default: 'reference',
-  },
+  topology: defineOption(
+    '--topology <name|file>',
+    TEXT_VALUE,
+    "cluster topology, see holdfast list (default: the project's lab.yaml, or else reference)",
+  ),
   provider: {
     ...defineOption('--provider <name>', TEXT_VALUE, 'host provider, see holdfast list'),
     default: PROVIDERS[0]?.name ?? '',

@@ -48,7 +48,7 @@ test('the command works', async () => {
 }, 60_000);
 
 test('scenarios of the user can be written with types, and run', async () => {
-  expect(await holdfast('init')).toContain('created holdfast.yaml');
+  expect(await holdfast('init', 'chaos')).toContain('created holdfast.yaml');
   const example = 'chaos/isolated-master.scenario.ts';
   expect(await holdfast('run', example, '--dry-run')).toContain('dry run on reference');
   const types =
@@ -79,7 +79,7 @@ test.runIf(process.getuid?.() === 0)(
       const command = join(folder, 'node_modules/.bin/holdfast');
       return (await promisify(execFile)(command, words, { cwd: home, env, ...nobody })).stdout;
     };
-    await asUser(home, 'init');
+    await asUser(home, 'init', 'chaos');
     for (const HOME of [home, '/nonexistent']) {
       expect(await asUser(HOME, 'run', 'chaos/isolated-master.scenario.ts', '--dry-run')).toContain(
         'dry run on reference',

@@ -55,6 +55,12 @@ export const GROUPS: readonly Group[] = [
   },
   { name: 'maintenance', scenarios: suite('maintenance'), minutes: 14 },
   { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
+  {
+    name: 'no-vip',
+    scenarios: ['power-off-endpoint-host'],
+    topology: `${import.meta.dirname}/layouts/no-vip.yaml`,
+    minutes: 3,
+  },
   upgrade('upgrade-control-plane', 11),
   upgrade('upgrade-after-moving-vip', 6),
   upgrade('upgrade-interrupted', 8),

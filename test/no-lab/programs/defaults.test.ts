@@ -137,3 +137,20 @@ test.each(
   expect(step('--limit "api outage 5s" $(id) *').stdout).toContain('"--limit","api outage 5s","$(id)","*"');
   expect(step('--context prod --limit "api outage 5s')).toMatchObject({ status: 3, stdout: '' });
 });
+
+test('the commands take the lab.yaml of the project, and give no figure about a design that they have not read', () => {
+  const hosts = [1, 2, 3].map(
+    (last) => `{ name: cp-${last}, address: 10.1.0.1${last}, roles: [master, etcd] }`,
+  );
+  write({
+    'lab.yaml': `{ vip: 10.1.0.10, hosts: [${hosts.join()}], provision: [install.sh] }`,
+    'roles/a': '',
+  });
+  for (const command of ['lint', 'predict'])
+    expect(holdfast(command, 'roles')).toEqual({
+      status: 2,
+      output: expect.stringContaining('your commands have not run'),
+    });
+  expect(holdfast('run --dry-run').output).toMatch(/stop-balancer-on-vip-holder[^]*topology: lab.yaml/);
+  expect(holdfast('run power-of-vip').output).toMatch(/nearest of \d+: [\w-]+, [\w-]+, [\w-]+\n/);
+});

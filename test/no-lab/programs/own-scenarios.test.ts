@@ -16,7 +16,7 @@ function holdfast(...words: readonly string[]) {
 
 test('holdfast init creates examples that can run', { timeout: 60_000 }, () => {
   const files = ['chaos/broken-apiserver.scenario.yaml', 'chaos/isolated-master.scenario.ts'];
-  const { status, stdout, stderr } = holdfast('init');
+  const { status, stdout, stderr } = holdfast('init', 'chaos');
   expect(status, stderr).toBe(0);
   expect(stdout).toContain(`→ holdfast run ${files.join(' ')} --dry-run`);
   const preview = holdfast('run', ...files, '--dry-run', '--json');
@@ -30,7 +30,7 @@ test('holdfast init creates examples that can run', { timeout: 60_000 }, () => {
       { scenario: 'isolated-master', faults: [{ preview: { fault: 'isolate-host', refused: [] } }] },
     ],
   });
-  expect(holdfast('init').status).toBe(3);
+  expect(holdfast('init', 'chaos').status).toBe(3);
 });
 
 test('every mistake in a YAML scenario is reported with its place', { timeout: 60_000 }, () => {

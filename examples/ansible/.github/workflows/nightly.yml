@@ -14,4 +14,3 @@ jobs:
       - uses: OWNER/holdfast@main
         with:
           scenarios: nightly
-          arguments: --topology lab.yaml

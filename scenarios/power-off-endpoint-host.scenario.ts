@@ -1,0 +1,14 @@
+// Without a VIP, the API's address is the own address of one host, which no other host can take over.
+import { scenario } from '../harness/index.ts';
+
+export default scenario({
+  hypothesis:
+    'When the host with the address of the API loses power, the API is back soon after the power returns.',
+  faults: { powerCut: { fault: 'power-off', target: 'endpoint-host' } },
+  needs: ['endpoint host'],
+  async body({ inject, observe }) {
+    await inject('powerCut');
+    // This outlasts the usual limits, so that they decide.
+    await observe(45_000);
+  },
+});
