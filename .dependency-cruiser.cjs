@@ -57,7 +57,7 @@ module.exports = {
       name: 'scenarios-import-only-the-index',
       severity: 'error',
       from: { path: '^scenarios/' },
-      to: { path: '^harness/', pathNot: '^harness/index\\.ts$' },
+      to: { path: '^harness/', pathNot: '^harness/(index|scenario-helpers)\\.ts$' },
     },
     {
       // Reports word what the judge has decided. Only timelines and the live view read the record.
@@ -80,7 +80,6 @@ module.exports = {
   ],
   options: {
     doNotFollow: { path: 'node_modules' },
-    exclude: { path: '^test/fixtures/released/' },
     tsConfig: { fileName: 'tsconfig.json' },
     tsPreCompilationDeps: true,
     enhancedResolveOptions: {

@@ -23,6 +23,7 @@ const MODULES = {
   relays: 'harness/run/handle/services/main.ts',
   // What scenarios of the user import as `holdfast`.
   index: 'harness/index.ts',
+  helpers: 'harness/scenario-helpers.ts',
 };
 const SOURCES = ['harness', 'scenarios'];
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -73,7 +74,7 @@ export function importScenario(path) {
 }
 
 async function loadScenario(path) {
-  const library = await compiled('index');
+  const urls = { index: await compiled('index'), helpers: await compiled('helpers') };
   const { build } = await import('esbuild');
   const outfile = join(cacheFolder(), `scenario-${randomUUID()}.mjs`);
   await build({
@@ -85,7 +86,7 @@ async function loadScenario(path) {
     target: 'node20',
     sourcemap: 'inline',
     logLevel: 'silent',
-    plugins: [{ name: 'holdfast', setup: (build) => useLibrary(build, library) }],
+    plugins: [{ name: 'holdfast', setup: (build) => useLibrary(build, urls) }],
   });
   try {
     return await import(pathToFileURL(outfile).href);
@@ -95,13 +96,13 @@ async function loadScenario(path) {
 }
 
 /** Whichever way a scenario imports holdfast, it gets the copy that is running. */
-function useLibrary({ onResolve }, library) {
-  const source = join(ROOT, MODULES.index);
-  const found = { path: library, external: true };
-  onResolve({ filter: /^holdfast(\/harness\/index\.ts)?$/ }, () => found);
-  onResolve({ filter: /^\.{0,2}\/.*\bindex\.ts$/ }, ({ path, resolveDir }) => {
+function useLibrary({ onResolve }, urls) {
+  onResolve({ filter: /^holdfast(\/harness\/index\.ts)?$/ }, () => ({ path: urls.index, external: true }));
+  onResolve({ filter: /^\.{0,2}\/.*\.ts$/ }, ({ path, resolveDir }) => {
     const file = resolve(resolveDir, path);
-    return existsSync(file) && realpathSync(file) === source ? found : undefined;
+    const source = existsSync(file) && realpathSync(file);
+    const name = Object.keys(urls).find((one) => source === join(ROOT, MODULES[one]));
+    return name && { path: urls[name], external: true };
   });
 }
 

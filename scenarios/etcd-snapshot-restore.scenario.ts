@@ -1,5 +1,6 @@
 // All members of etcd are lost, and the cluster continues from a snapshot, in the order that the documentation of Kubernetes gives.
-import { clearEtcdSnapshot, restoreEtcd, saveEtcd, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { clearEtcdSnapshot, restoreEtcd, saveEtcd } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:

@@ -1,5 +1,6 @@
 // kubeadm's certificates expire after a year, those of all control-plane nodes within minutes.
-import { renewCertificates, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { renewCertificates } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:

@@ -1,5 +1,6 @@
 // Self-healing, which the reference document leaves untested: a pod is deleted, a container is killed, a worker is lost.
-import { inWords, nodeGraceMs, scenario, WORKLOAD_FIRST } from '../harness/index.ts';
+import { nodeGraceMs, scenario } from '../harness/index.ts';
+import { describeLogapiState, WORKLOAD_SCENARIO_PROBES } from '../harness/scenario-helpers.ts';
 
 const WANTED = 6;
 const MAIN_PROCESS = '^node /srv/server.mjs';
@@ -14,7 +15,7 @@ export default scenario({
   },
   needs: ['workload'],
   checks: ['demands-kept'],
-  probes: WORKLOAD_FIRST,
+  probes: WORKLOAD_SCENARIO_PROBES,
   // Pods stay on a lost node for 5 minutes, unless they say otherwise.
   bodyTimeoutMs: 600_000,
   otherChanges: ['a logapi pod is deleted', 'the main process of a logapi container on node1 is killed'],
@@ -24,7 +25,7 @@ export default scenario({
     await demand(`replacement for pod ${pod?.name ?? '(none found)'}`, 20_000, async () => {
       const state = await logapi.state();
       const isThere = (await logapi.pods()).some(({ name, deleting }) => name === pod?.name && !deleting);
-      return state.available === WANTED && !isThere ? undefined : inWords(state);
+      return state.available === WANTED && !isThere ? undefined : describeLogapiState(state);
     });
 
     const [node1 = ''] = await hosts('node1');
@@ -41,7 +42,7 @@ export default scenario({
       const restarts = (now?.restarts ?? 0) - (victim?.restarts ?? 0);
       return restarts > 0 && state.available === WANTED
         ? undefined
-        : `${inWords(state)}, ${restarts} restarts`;
+        : `${describeLogapiState(state)}, ${restarts} restarts`;
     });
 
     const nodeLoss = await inject('nodeLoss');

@@ -1,5 +1,6 @@
 // A worker joins through the VIP, and the VIP moves during the join.
-import { deleteNode, joinNode, labelAllNodes, notReady, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { deleteNode, joinNode, labelAllNodes, whyNodeIsNotReady } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis: 'A worker that joins through the VIP becomes Ready even if the VIP moves during the join.',
@@ -31,7 +32,7 @@ export default scenario({
     await vipLeaves(failover.targets, 10_000);
     await demand(`${node} joined`, 100_000, () => joining);
     await labelAllNodes(cluster);
-    await demand(`${node} Ready`, 40_000, () => notReady(cluster, node));
+    await demand(`${node} Ready`, 40_000, () => whyNodeIsNotReady(cluster, node));
     await failover.heal();
     await departure.heal();
   },

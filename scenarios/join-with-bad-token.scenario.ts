@@ -1,15 +1,15 @@
 // Joins with an unknown and an expired token. The reference document keeps using the token of its kubeadm init, which expires.
+import { scenario } from '../harness/index.ts';
 import {
+  createExpiredToken,
   deleteNode,
-  expiredToken,
-  hasIdentity,
-  joinError,
+  hasKubeletKubeconfig,
+  joinExpectingError,
   joinNode,
   labelAllNodes,
-  notReady,
-  randomToken,
-  scenario,
-} from '../harness/index.ts';
+  randomBootstrapToken,
+  whyNodeIsNotReady,
+} from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:
@@ -30,9 +30,9 @@ export default scenario({
     const departure = await inject('departure');
     const [node = ''] = departure.targets;
     await demand(`${node} removed from the API`, 0, () => deleteNode(cluster, node));
-    const bad = { unknown: randomToken(), expired: await expiredToken(cluster, signal) };
+    const bad = { unknown: randomBootstrapToken(), expired: await createExpiredToken(cluster, signal) };
     for (const [what, token] of Object.entries(bad)) {
-      const refusal = await joinError(cluster, node, token, signal);
+      const refusal = await joinExpectingError(cluster, node, token, signal);
       await demand(`${what} token rejected by its ID`, 0, () =>
         Promise.resolve(
           refusal?.includes(`token ID "${token.slice(0, 6)}"`)
@@ -41,11 +41,13 @@ export default scenario({
         ),
       );
       await demand(`${node} has no credentials after the rejected join`, 0, async () =>
-        (await hasIdentity(cluster, node)) ? 'it has credentials' : undefined,
+        (await hasKubeletKubeconfig(cluster, node)) ? 'it has credentials' : undefined,
       );
     }
     await joinNode(cluster, node, signal);
     await labelAllNodes(cluster);
-    await demand(`${node} Ready after joining with a valid token`, 40_000, () => notReady(cluster, node));
+    await demand(`${node} Ready after joining with a valid token`, 40_000, () =>
+      whyNodeIsNotReady(cluster, node),
+    );
   },
 });

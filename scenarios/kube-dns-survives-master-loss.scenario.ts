@@ -1,5 +1,6 @@
 // The reference document offers two ways to run kube-dns on all control-plane nodes. Both have to survive the loss of one.
-import { scenario, useDns } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { switchDnsVariant } from '../harness/scenario-helpers.ts';
 
 /** The VIP holder last: its loss stalls the watch of every kube-proxy, and then the variants cannot be switched. */
 const LOSSES = [
@@ -15,8 +16,8 @@ export default scenario({
   needs: ['own build', 'own design', 'vip master', 'separate workers'],
   checks: ['dns-answered'],
   setting: {
-    prepare: (cluster) => useDns(cluster, LOSSES[0].variant),
-    clear: (cluster) => useDns(cluster, cluster.topology.dns ?? 'none'),
+    prepare: (cluster) => switchDnsVariant(cluster, LOSSES[0].variant),
+    clear: (cluster) => switchDnsVariant(cluster, cluster.topology.dns ?? 'none'),
   },
   bodyTimeoutMs: 300_000,
   otherChanges: ['kube-dns is redeployed as a Deployment, then as a DaemonSet, and finally as before'],
@@ -25,7 +26,7 @@ export default scenario({
   ),
   async body({ cluster, hosts, inject, note, observe, steadyAgain }) {
     for (const { variant, master } of LOSSES) {
-      await useDns(cluster, variant);
+      await switchDnsVariant(cluster, variant);
       note(`kube-dns runs as a ${variant}`);
       const [host] = await hosts(master);
       const powerCut = await inject('powerCut', host);

@@ -1,6 +1,7 @@
 // API clients are back within seconds of a failover. kube-proxy notices the dead connection to its former apiserver much later, and
 // until then no node learns of new Services and pods.
-import { demandNewService, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { demandNewService } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis: 'When the VIP has moved, a new Service answers on every node within 60 s.',

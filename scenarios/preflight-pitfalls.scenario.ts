@@ -1,5 +1,6 @@
 // Leftovers on a reused host that make kubeadm fail, and the cleanup steps of the reference document (chapter 3.3.2).
-import { reproducePreflightErrors, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { reproducePreflightErrors } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:

@@ -1,5 +1,6 @@
 // kubeadm's certificates are valid for a year. An upgrade renews them; without one, this is what it takes.
-import { renewCertificates, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { renewCertificates } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:

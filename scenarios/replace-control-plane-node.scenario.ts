@@ -1,5 +1,6 @@
 // A new machine takes the place of a control-plane node.
-import { replaceNode, scenario } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { replaceNode } from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:

@@ -1,13 +1,18 @@
 // A rolling update, which the reference document leaves untested, with a control-plane node down. The node stays off until
 // Kubernetes has noticed that.
-import { demandNewService, missingOf, scenario, WORKLOAD_FIRST } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import {
+  demandNewService,
+  describeIncompleteRollout,
+  WORKLOAD_SCENARIO_PROBES,
+} from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis: 'While master2 is down, logapi is updated from v1 to v2 without a single failed request.',
   faults: { powerCut: { fault: 'power-off', target: 'master2' } },
   needs: ['workload', 'separate workers'],
   checks: ['demands-kept', 'service-uninterrupted'],
-  probes: WORKLOAD_FIRST,
+  probes: WORKLOAD_SCENARIO_PROBES,
   bodyTimeoutMs: 300_000,
   otherChanges: [
     'a second Service for logapi exists for a while',
@@ -19,7 +24,7 @@ export default scenario({
     await inject('powerCut');
     await demand('6 replicas of logapi v2 available', 75_000, async () => {
       if ((await logapi.state()).version !== 'v2') await logapi.rollTo('v2');
-      return missingOf(await logapi.state(), { replicas: 6, version: 'v2' });
+      return describeIncompleteRollout(await logapi.state(), { replicas: 6, version: 'v2' });
     });
     // Terminated pods may stay listed for a minute until kubelet cleans up, so only ready ones count.
     await demand('no ready pod of logapi v1 left', 30_000, async () => {

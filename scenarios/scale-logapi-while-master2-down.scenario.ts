@@ -1,5 +1,10 @@
 // The elasticity test of the reference document: 6 to 12 to 3 replicas with a control-plane node down.
-import { demandNewService, missingOf, scenario, WORKLOAD_FIRST } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import {
+  demandNewService,
+  describeIncompleteRollout,
+  WORKLOAD_SCENARIO_PROBES,
+} from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:
@@ -8,7 +13,7 @@ export default scenario({
   faults: { powerCut: { fault: 'power-off', target: 'master2' } },
   needs: ['workload', 'separate workers'],
   checks: ['demands-kept', 'service-uninterrupted'],
-  probes: WORKLOAD_FIRST,
+  probes: WORKLOAD_SCENARIO_PROBES,
   otherChanges: [
     'a second Service for logapi exists for a while',
     'logapi is scaled to 12, to 3 and back to 6 replicas',
@@ -21,7 +26,7 @@ export default scenario({
       // If master2 ran the leading controllers, others take over after 23.8 s; the pods themselves start within seconds.
       await demand(`${replicas} replicas of logapi available`, 45_000, async () => {
         if ((await logapi.state()).wanted !== replicas) await logapi.scaleTo(replicas);
-        return missingOf(await logapi.state(), { replicas, version: 'v1' });
+        return describeIncompleteRollout(await logapi.state(), { replicas, version: 'v1' });
       });
     }
   },

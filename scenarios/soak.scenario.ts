@@ -1,5 +1,6 @@
 // Random, overlapping faults for the duration given by --for. The same seed gives the same schedule.
-import { type DeclaredFaults, performSchedule, scenario, soakSchedule } from '../harness/index.ts';
+import { type DeclaredFaults, scenario } from '../harness/index.ts';
+import { performSchedule, soakSchedule } from '../harness/scenario-helpers.ts';
 
 const DURATION_MS = 60_000;
 

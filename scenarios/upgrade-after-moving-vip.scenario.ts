@@ -1,6 +1,7 @@
 // The better order for the node that holds the VIP: upgrade-control-plane shows what its upgrade costs otherwise. Unlike in
 // kubeadm's documentation, the node is drained first.
-import { clearUpgrade, prepareUpgrade, scenario, upgradeKubelet, upgradePods } from '../harness/index.ts';
+import { scenario } from '../harness/index.ts';
+import { clearUpgrade, prepareUpgrade, upgradeKubelet, upgradePods } from '../harness/scenario-helpers.ts';
 
 const LEAVES_WITHIN_MS = 15_000;
 

@@ -1,12 +1,12 @@
 // What an upgrade to the next minor release costs clients, with kubeadm and the order that its documentation gives.
+import { scenario } from '../harness/index.ts';
 import {
   clearUpgrade,
   outdatedMasters,
   prepareUpgrade,
-  scenario,
   upgradeKubelet,
   upgradePods,
-} from '../harness/index.ts';
+} from '../harness/scenario-helpers.ts';
 
 export default scenario({
   hypothesis:

@@ -1,12 +1,12 @@
 // A control-plane node loses its power while kubeadm upgrades it. Then kubeadm is started again, as its documentation says.
+import { scenario } from '../harness/index.ts';
 import {
   clearUpgrade,
   outdatedMasters,
   prepareUpgrade,
-  scenario,
   upgradeKubelet,
   upgradePods,
-} from '../harness/index.ts';
+} from '../harness/scenario-helpers.ts';
 
 /** By then, the VIP has left the node, and kubeadm waits for the new apiserver. */
 const CUT_AFTER_MS = 10_000;

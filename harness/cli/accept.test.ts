@@ -1,4 +1,4 @@
-// --accept of judge and lint, and its predecessor --accept-findings: what is there today passes, and nothing else does.
+// --accept of judge and lint: what is there today passes, and nothing else does.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,17 +6,13 @@ import { gunzipSync } from 'node:zlib';
 import { Command } from 'commander';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
-import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import type { LintFinding } from '../domain/finding.ts';
 import type { JournalEvent, RunStarted } from '../record/events.ts';
 import { createAcceptor } from '../run/options/acceptor.ts';
 import { replaceSettingsKey } from '../run/options/settings-edit.ts';
 import { loadSettings } from '../run/options/settings-file.ts';
-import { withSettings } from '../run/options/with-settings.ts';
-import * as runner from '../run/run.ts';
 import { defineCommand as judge } from './commands/judge.ts';
 import { defineCommand as lint } from './commands/lint.ts';
-import { defineCommand as run } from './commands/run.ts';
 
 const FINDING: LintFinding = {
   id: 'check-ignores-errors',
@@ -71,24 +67,22 @@ function journalOf({ findings, notChecked = [], limits }: Lab, lint: RunStarted[
   ];
 }
 
-function runOn(lab: Lab, ...flags: readonly string[]): Promise<unknown> {
-  vi.spyOn(runner, 'runScenarios').mockImplementation((request = {}) => {
-    const { acceptFindings = [] } = withSettings(request, loadSettings());
-    const report = reportOf(journalOf(lab, { accept: acceptFindings }));
-    return Promise.resolve({ folder: '.', report, result: report.result });
-  });
-  return exitCodeOf(run, ...flags);
+function judgeRun(lab: Lab, ...flags: readonly string[]): Promise<unknown> {
+  const lines = journalOf(lab, { accept: [] }).map((event) => `${JSON.stringify(event)}\n`);
+  mkdirSync('over', { recursive: true });
+  writeFileSync('over/journal.jsonl', lines.join(''));
+  return exitCodeOf(judge, './over', ...flags);
 }
 
-test('after run --accept-findings, only a new finding fails', async () => {
-  expect(await runOn({ findings: [FINDING] })).toBe(1);
+test('after judge --accept, only a new finding fails', async () => {
+  expect(await judgeRun({ findings: [FINDING] })).toBe(1);
   expect(existsSync('holdfast.yaml')).toBe(false);
-  expect(await runOn({ findings: [FINDING] }, '--accept-findings')).toBe(0);
-  expect(await runOn({ findings: [{ ...FINDING, files: ['deploy/check.sh:9'] }] })).toBe(0);
-  expect(await runOn({ findings: [{ ...FINDING, files: ['deploy/other.sh:3'] }] })).toBe(1);
-  expect(await runOn({ findings: [{ ...FINDING, id: 'check-may-hang' }] })).toBe(1);
+  expect(await judgeRun({ findings: [FINDING] }, '--accept')).toBe(0);
+  expect(await judgeRun({ findings: [{ ...FINDING, files: ['deploy/check.sh:9'] }] })).toBe(0);
+  expect(await judgeRun({ findings: [{ ...FINDING, files: ['deploy/other.sh:3'] }] })).toBe(1);
+  expect(await judgeRun({ findings: [{ ...FINDING, id: 'check-may-hang' }] })).toBe(1);
   const once = readFileSync('holdfast.yaml', 'utf8');
-  await runOn({ findings: [FINDING] }, '--accept-findings');
+  await judgeRun({ findings: [FINDING] }, '--accept');
   expect(readFileSync('holdfast.yaml', 'utf8')).toBe(once);
 });
 
@@ -98,34 +92,22 @@ test.each<[string, Lab, number]>([
   ['what is broken now', { findings: [FINDING, { ...FINDING, id: 'host-down' }] }, 1],
   ['a note', { findings: [FINDING, { ...FINDING, id: 'check-may-hang', severity: 'note' }] }, 0],
 ])('%s is not accepted', async (_, lab, exitCode) => {
-  expect(await runOn(lab, '--accept-findings')).toBe(exitCode);
+  expect(await judgeRun(lab, '--accept')).toBe(exitCode);
   expect(loadSettings()).toMatchObject({
     accept: [],
     acceptFindings: [{ id: FINDING.id, where: 'deploy/check.sh' }],
   });
 });
 
-test.each(['--accept', '--accept-findings'])('judge %s accepts the findings of a run', async (flag) => {
-  const events = journalOf({ findings: [FINDING] }, { accept: [] });
-  mkdirSync('over');
-  writeFileSync('over/journal.jsonl', events.map((event) => `${JSON.stringify(event)}\n`).join(''));
-  expect(await exitCodeOf(judge, './over')).toBe(1);
-  expect(await exitCodeOf(judge, './over', flag)).toBe(0);
-  expect(await exitCodeOf(judge, './over')).toBe(0);
+test('after lint --accept, moved lines pass, and another file fails', async () => {
+  writeFileSync('keepalived.conf', CONF);
+  expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(1);
+  expect(await exitCodeOf(lint, 'keepalived.conf', '--accept')).toBe(0);
+  writeFileSync('keepalived.conf', `\n\n${CONF}`);
+  writeFileSync('other.conf', CONF);
+  expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(0);
+  expect(await exitCodeOf(lint, 'other.conf')).toBe(1);
 });
-
-test.each(['--accept', '--accept-findings'])(
-  'after lint %s, moved lines pass, and another file fails',
-  async (flag) => {
-    writeFileSync('keepalived.conf', CONF);
-    expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(1);
-    expect(await exitCodeOf(lint, 'keepalived.conf', flag)).toBe(0);
-    writeFileSync('keepalived.conf', `\n\n${CONF}`);
-    writeFileSync('other.conf', CONF);
-    expect(await exitCodeOf(lint, 'keepalived.conf')).toBe(0);
-    expect(await exitCodeOf(lint, 'other.conf')).toBe(1);
-  },
-);
 
 /** Makes a recorded failure the latest run. */
 function recordLatest(name: string): void {
@@ -136,7 +118,7 @@ function recordLatest(name: string): void {
 
 test('judge --accept accepts a violation with a cause, up to its length', async () => {
   recordLatest('vip-released-at-the-last-moment');
-  expect(await exitCodeOf(judge, '--accept-findings')).toBe(1);
+  expect(await exitCodeOf(judge)).toBe(1);
   expect(existsSync('holdfast.yaml')).toBe(false);
   expect(await exitCodeOf(judge, '--accept')).toBe(0);
   const written = readFileSync('holdfast.yaml', 'utf8');
@@ -168,13 +150,11 @@ test.each([
 });
 
 test.each([
-  [run, ['--dry-run'], /cannot be combined with --dry-run/],
-  [run, ['--change', 'keepalived.advertInterval=2s'], /cannot be combined with --change/],
   [lint, ['--without', 'cp-1'], /cannot be combined with --without/],
   [lint, ['--settings', 'lab.yaml'], /lab.yaml is a topology/],
 ])('is refused where it cannot work: %# %j', async (command, words, message) => {
   writeFileSync('lab.yaml', 'hosts: []\n');
-  await expect(exitCodeOf(command, ...words, '--accept-findings')).rejects.toThrow(message);
+  await expect(exitCodeOf(command, ...words, '--accept')).rejects.toThrow(message);
 });
 
 const REASON = 'reason: Not reviewed yet; present on 2030-05-06.';

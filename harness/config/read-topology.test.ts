@@ -102,8 +102,6 @@ describe('a topology file', () => {
 
   it('with an unknown name causes an error that lists the built-in ones', () => {
     expect(listTopologies()).toContain('reference');
-    // Its name in earlier versions.
-    expect(loadTopology('seed')).toEqual(loadTopology('reference'));
     try {
       loadTopology('referenc');
       expect.unreachable('the name was accepted');

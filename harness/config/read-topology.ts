@@ -13,7 +13,6 @@ import {
   vipCandidateHosts,
 } from '../domain/description.ts';
 import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
-import { resolveFormerName } from '../domain/former-names.ts';
 import { KUBE_VIP_IMAGE, LOCAL_KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../domain/kube-vip.ts';
 import { API_PORT } from '../domain/ports.ts';
 import { describeEtcdSizeWeakness } from '../domain/quorum.ts';
@@ -65,9 +64,8 @@ export function loadTopology(
   purpose: TopologyPurpose = 'analysis',
 ): LoadedTopology {
   const isPath = isTopologyPath(nameOrPath);
-  const name = resolveFormerName(nameOrPath);
-  if (!isPath && !listTopologies().includes(name)) throw unknownTopologyError(nameOrPath);
-  const path = isPath ? nameOrPath : join(BUILT_IN_TOPOLOGY_DIR, `${name}.yaml`);
+  if (!isPath && !listTopologies().includes(nameOrPath)) throw unknownTopologyError(nameOrPath);
+  const path = isPath ? nameOrPath : join(BUILT_IN_TOPOLOGY_DIR, `${nameOrPath}.yaml`);
   const text = readUserFile(path, 'topology');
   if (text.replaceAll(/#.*|^---|[{}\s]/gm, '') === '') {
     throw new UsageError(`${path} is empty; expected a topology with at least vip and hosts`, {

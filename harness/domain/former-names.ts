@@ -1,4 +1,4 @@
-// Names that topologies and suites had in earlier versions, and that users may still type.
+// Names that topologies have in stored runs and lab records.
 const CURRENT_NAME_BY_FORMER_NAME: ReadonlyMap<string, string> = new Map([['seed', 'reference']]);
 
 export function resolveFormerName(name: string): string {

@@ -1,6 +1,5 @@
 // Defines reporters and their input: the judged run, and what reports show of each scenario. The size of this input does not grow with the
 // number of samples.
-import type { FormerViews } from './former-views.ts';
 import type { Description } from '../domain/description.ts';
 import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
@@ -32,7 +31,7 @@ export interface UnexplainedFailureSummary {
  * A judged scenario, and what reports show in addition to its result.
  * @internal
  */
-export interface ScenarioReport extends FormerViews {
+export interface ScenarioReport {
   readonly result: ScenarioResult;
   readonly story: readonly TimelineEntry[];
   readonly account?: UnexplainedFailureSummary | undefined;

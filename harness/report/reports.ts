@@ -11,7 +11,6 @@ import { ScenarioSplitter } from '../record/scenario-splitter.ts';
 import { asError } from '../util/errors.ts';
 import { stripControlCharacters } from '../util/escape.ts';
 import { replaceFile } from '../util/files.ts';
-import { formerViewsOf } from './former-views.ts';
 import { type ComparisonReferences, readComparisonReferences } from './earlier-runs.ts';
 import { createHostLogReader } from './host-logs.ts';
 import { mergeShardReports } from './merged-report.ts';
@@ -145,7 +144,6 @@ export class ReportBuilder {
       chart: buildScenarioChart(record, result.checks),
       isVipMonitored,
       logs: record.logs,
-      ...formerViewsOf(record, result, isVipMonitored),
     });
   }
 }

@@ -7,7 +7,7 @@ import { loadTopology } from '../config/read-topology.ts';
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { assumedRolesFromTopology } from '../scenario/assumed-roles.ts';
 import type { DeclaredFaults } from '../scenario/declared-faults.ts';
-import { scenario, type ScenarioDefinition } from '../scenario/definition.ts';
+import type { ScenarioDefinition } from '../scenario/definition.ts';
 import { readYamlScenario } from '../scenario/yaml-scenario.ts';
 import { requireScenariosCanRun, selectPossibleScenarios } from './possible-scenarios.ts';
 import { renderScenarioPreview, summarizeScenarioPreview } from './preview-text.ts';
@@ -78,17 +78,6 @@ it('a preview shows each fault on its current host, and the other changes', asyn
   expect(text).toContain('other change: a pod is deleted\n');
   expect(text).toContain(`target vip-holder: would inject power-off on ${M1}; healed by the scenario`);
   expect(text).toContain(`target one of nodes (${N1}, ${N2}), for example: would inject isolate-host`);
-});
-
-it('a preview says why it does not show the faults of a scenario for holdfast 0.1', async () => {
-  const former = { hypothesis: 'It holds.', besides: ['a pod is deleted'], body: () => Promise.resolve() };
-  const preview = await previewOf(scenario(former));
-  expect(preview).toMatchObject({ faults: [], otherChanges: ['a pod is deleted'] });
-  expect(renderScenarioPreview(preview)).toContain(
-    'faults unknown: the scenario names its faults only when it injects them; each is checked before',
-  );
-  const faultless = await previewOf(scenario({ ...former, faultless: true }));
-  expect(renderScenarioPreview(faultless)).toContain('no declared faults');
 });
 
 it('a preview names changes that cannot be undone, which need consent on an attached cluster', async () => {

@@ -113,9 +113,6 @@ export interface ScenarioPreview {
 }
 
 const UNKNOWN_LAYOUT_NOTE = 'its targets depend on what your commands build';
-/** The explanation that the preview gives for a scenario in the format of holdfast 0.1. */
-const UNDECLARED_FAULTS_NOTE =
-  'the scenario names its faults only when it injects them; each is checked before it is injected';
 
 /** The requirements that the user's commands can meet, although the topology does not. */
 const INSTALLED_PROGRAMS: readonly ClusterRequirement[] = ['balancer', 'kube-vip'];
@@ -142,14 +139,12 @@ export async function previewScenarioDefinition(
   const { hypothesis, limits, lastingChanges } = definition;
   const { topology } = request.clusterRecord;
   const declaresNoFault = Object.keys(definition.faults).length === 0;
-  const isUndeclared = definition.faultless === false && !lastingChanges && declaresNoFault;
-  const hasLength = !declaresNoFault || isUndeclared || definition.plannedMs !== undefined;
+  const hasLength = !declaresNoFault || definition.plannedMs !== undefined;
   const preview = {
     ...{ scenario: name, hypothesis, ...(limits && { limits }) },
     ...changesOf(definition, request.clusterRecord),
     ...(definition.losesApi && { losesApi: definition.losesApi }),
     ...(definition.drill && { isDrill: true as const }),
-    ...(isUndeclared && { undecided: UNDECLARED_FAULTS_NOTE }),
     ...(request.durationMs !== undefined && !hasLength && { ignoresDuration: true as const }),
   };
   if (awaitsLayout(topology)) return { ...preview, faults: [], undecided: UNKNOWN_LAYOUT_NOTE };

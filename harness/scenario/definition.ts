@@ -1,18 +1,17 @@
 // The definition of a scenario, and the operations available to its body.
 import type { PublicCluster } from '../cluster/cluster.ts';
 import type { ClusterRequirement } from '../domain/facts.ts';
-import type { FaultParams } from '../faults/fault.ts';
 import type { CheckName } from '../judge/checks/index.ts';
 import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';
+import { UsageError } from '../util/errors.ts';
 import type { ShellCommand } from '../util/processes/shell-command.ts';
-import { type DeclaredFault, type DeclaredFaults, leftToRepair } from './declared-faults.ts';
+import { type DeclaredFaults, leftToRepair } from './declared-faults.ts';
 import type { DrillDefinition } from './drill/plan.ts';
 import type { Injection } from './injections.ts';
 import type { FaultOrder } from './order.ts';
-import { faultHeadline } from './safety/preview.ts';
-import type { Target, Targets } from './targets.ts';
+import type { Targets } from './targets.ts';
 
 /** @typeParam FaultName the names under which the scenario declares its faults */
 export interface ScenarioDefinition<FaultName extends string = string> {
@@ -92,12 +91,13 @@ const RECOVERY_CHECKS: readonly CheckName[] = ['one-holder-afterwards', 'nodes-r
  * Defines a scenario, which is the default export of a scenario file. It gives editors the types, restricts `inject` to the declared
  * faults, and adds the checks that the cluster has recovered.
  */
-export function scenario(definition: LegacyScenarioDefinition): ScenarioDefinition;
 export function scenario<FaultName extends string>(
   definition: ScenarioDefinition<FaultName>,
-): ScenarioDefinition;
-export function scenario(definition: ScenarioDefinition | LegacyScenarioDefinition): ScenarioDefinition {
-  if (definition.faults === undefined) return adaptLegacyScenario(definition);
+): ScenarioDefinition {
+  if (!Object.hasOwn(definition, 'faults'))
+    throw new UsageError('the scenario does not declare its faults', {
+      hint: "list them under faults, such as { cut: { fault: 'power-off', target: 'vip-holder' } }, or write faults: {}",
+    });
   if (definition.drill?.runbook) return { ...definition, faults: leftToRepair(definition.faults) };
   if (definition.drill) return definition;
   return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY_CHECKS] };
@@ -156,68 +156,4 @@ export interface Stage<FaultName extends string = string> {
   /** Returns the time since the host's last VRRP advert was captured, or undefined if no advert was captured. */
   readonly sinceAdvertMs: (host: string) => number | undefined;
   readonly note: (text: string) => void;
-}
-
-// A scenario in the format of holdfast 0.1. It declares no faults, and names each fault and its target only when it injects the fault.
-
-interface LegacyScenarioDefinition extends Omit<ScenarioDefinition, 'faults' | 'otherChanges' | 'body'> {
-  readonly faults?: never;
-  /** The name that `otherChanges` had in holdfast 0.1. */
-  readonly besides?: readonly string[];
-  readonly faultless?: true;
-  body(stage: LegacyStage): Promise<void>;
-}
-
-interface LegacyStage extends Omit<Stage, 'inject' | 'hosts' | 'vipLeaves'> {
-  /** The target is a host, a role, or a comma-separated list. */
-  readonly inject: (fault: string, target: string, params?: FaultParams) => Promise<Injection>;
-  readonly hosts: (target: string) => Promise<readonly string[]>;
-  readonly vipHolder: () => Promise<string>;
-  readonly vipLeaves: (holder: string, timeoutMs: number) => Promise<void>;
-}
-
-/**
- * Converts a scenario in the format of holdfast 0.1. Each fault is declared only when the body injects it, so --dry-run cannot show the
- * faults.
- */
-function adaptLegacyScenario({
-  besides = [],
-  faultless,
-  ...definition
-}: LegacyScenarioDefinition): ScenarioDefinition {
-  const faults: Record<string, DeclaredFault> = {};
-  const declare = (fault: string, target: string, params: FaultParams = {}): string => {
-    const name = faultHeadline(fault, [target], params);
-    // The cast is safe because unknown faults and parameters are reported when the fault is injected.
-    faults[name] = { fault, target: splitTargetList(target), params } as DeclaredFault;
-    return name;
-  };
-  return {
-    ...definition,
-    faults,
-    faultless: faultless === true,
-    otherChanges: besides,
-    body: (stage) =>
-      definition.body(
-        createLegacyStage(stage, {
-          inject: (fault, target, params) => stage.inject(declare(fault, target, params)),
-          hosts: (target) => stage.hosts(splitTargetList(target)),
-          vipHolder: async () => (await stage.hosts('vip-holder')).join(),
-          vipLeaves: (holder, timeoutMs) => stage.vipLeaves([holder], timeoutMs),
-        }),
-      ),
-  };
-}
-
-/** Copies property descriptors instead of values, because reading the getter `durationMs` would count as the body's own use of --for. */
-function createLegacyStage(
-  stage: Stage,
-  own: Pick<LegacyStage, 'inject' | 'hosts' | 'vipHolder' | 'vipLeaves'>,
-): LegacyStage {
-  const members = { ...Object.getOwnPropertyDescriptors(stage), ...Object.getOwnPropertyDescriptors(own) };
-  return Object.defineProperties({}, members) as LegacyStage;
-}
-
-function splitTargetList(text: string): readonly Target[] {
-  return text.split(',').map((part) => part.trim() as Target);
 }

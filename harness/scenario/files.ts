@@ -3,7 +3,6 @@ import { existsSync, readdirSync } from 'node:fs';
 import { basename, extname, resolve } from 'node:path';
 import { SUITES } from '../../scenarios/suites.ts';
 import { pasteableCommand } from '../hosts/host.ts';
-import { resolveFormerName } from '../domain/former-names.ts';
 import { asError, EnvironmentError, UsageError } from '../util/errors.ts';
 import type { ScenarioDefinition } from './definition.ts';
 
@@ -19,9 +18,9 @@ export function builtInScenarioNames(): readonly string[] {
     .sort();
 }
 
-/** Returns the scenarios of a suite, or undefined for an unknown suite. Suite names from earlier versions work too. */
+/** Returns the scenarios of a suite, or undefined for an unknown suite. */
 export function scenariosOfSuite(suite: string): readonly string[] | undefined {
-  return SUITES[resolveFormerName(suite)];
+  return SUITES[suite];
 }
 
 /**

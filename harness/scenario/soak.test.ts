@@ -48,11 +48,6 @@ describe('the schedule of a soak', () => {
     expect(used.size).toBe(5);
   });
 
-  it('names the host of each fault as holdfast 0.1 did, too', () => {
-    const planned = schedule(7, 600_000);
-    expect(planned.map(({ target }) => target)).toEqual(planned.map(({ host }) => host));
-  });
-
   it('is an error if the duration is too short', () => {
     expect(() => schedule(7, 5_000)).toThrow('5.0 s is too short');
   });
@@ -120,10 +115,5 @@ describe('performing a schedule', () => {
       { fault: 'kill', host, fromMs: 70, untilMs: 200 },
     ];
     expect(await perform(close, { healingMs: 40 })).toContain(expected);
-  });
-
-  it('accepts schedules of holdfast 0.1', async () => {
-    const former = [{ fault: 'freeze', params: {}, target: 'x', fromMs: 0, untilMs: 60 }];
-    expect(await perform(former)).toEqual(['0 ms: inject freeze on x', '60 ms: heal freeze']);
   });
 });

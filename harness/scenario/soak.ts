@@ -1,34 +1,23 @@
 // Computes a schedule of random, overlapping faults from the seed, and runs the schedule.
-import type { FaultParams } from '../faults/fault.ts';
 import { asError } from '../util/errors.ts';
 import { formatVerdictTime } from '../util/text.ts';
 import type { Stage } from './definition.ts';
-import type { Injection } from './injections.ts';
 import type { RandomSource } from './targets.ts';
 
 export interface SoakChoice {
   /** The name under which the scenario declares the fault. */
   readonly fault: string;
-  /** The fault's parameters. Only scenarios in the format of holdfast 0.1, which declare no faults, need this field. */
-  readonly params?: FaultParams;
   /** The hosts on which the fault may be injected. */
   readonly on: readonly string[];
 }
 
 export interface SoakFault {
   readonly fault: string;
-  readonly params?: FaultParams;
   readonly host: string;
-  /** The same value as `host`. This was the field's name in holdfast 0.1. */
-  readonly target: string;
   /** The time of the injection, counted from the start of the schedule. */
   readonly fromMs: number;
   readonly untilMs: number;
 }
-
-/** Scenarios may also write a schedule themselves, and name the host with either `host` or `target`. */
-type ScheduledFault = Omit<SoakFault, 'host' | 'target'> &
-  (Pick<SoakFault, 'host'> | Pick<SoakFault, 'target'>);
 
 /** With more faults at once, it would be hard to tell which fault caused an outage. */
 const MAX_CONCURRENT_FAULTS = 2;
@@ -55,7 +44,7 @@ export function soakSchedule(
     const activeFaults = schedule.filter((one) => one.untilMs > fromMs);
     const busy = new Set(activeFaults.map(({ host }) => host));
     const possible = choices.flatMap(({ on, ...choice }) =>
-      on.filter((host) => !busy.has(host)).map((host) => ({ ...choice, host, target: host })),
+      on.filter((host) => !busy.has(host)).map((host) => ({ ...choice, host })),
     );
     const drawn = possible[Math.floor(random() * possible.length)];
     if (drawn && activeFaults.length < MAX_CONCURRENT_FAULTS) schedule.push({ ...drawn, fromMs, untilMs });
@@ -70,25 +59,18 @@ export function soakSchedule(
  * later ones.
  */
 export async function performSchedule(
-  {
-    inject,
-    observe,
-    note,
-  }: Pick<Stage, 'observe' | 'note'> & {
-    readonly inject: (fault: string, host: string, params?: FaultParams) => Promise<Injection>;
-  },
-  schedule: readonly ScheduledFault[],
+  { inject, observe, note }: Pick<Stage, 'inject' | 'observe' | 'note'>,
+  schedule: readonly SoakFault[],
 ): Promise<void> {
   const startedMs = performance.now();
   const until = (atMs: number): Promise<void> => observe(Math.max(0, startedMs + atMs - performance.now()));
   const begun: { host: string; untilMs: number; healed: Promise<Error | undefined> }[] = [];
-  for (const { fault, params, fromMs, untilMs, ...where } of schedule) {
-    const host = 'host' in where ? where.host : where.target;
+  for (const { fault, host, fromMs, untilMs } of schedule) {
     await until(fromMs);
     // Healing takes seconds, so the host's previous fault may still be active after its planned end.
     for (const earlier of begun) if (earlier.host === host && earlier.untilMs <= fromMs) await earlier.healed;
     note(`${(fromMs / 1000).toFixed(1)} s: ${fault} on ${host} until ${(untilMs / 1000).toFixed(1)} s`);
-    const injection = await inject(fault, host, params);
+    const injection = await inject(fault, host);
     const healed = until(untilMs)
       .then(() => injection.heal())
       .then(() => undefined, asError);

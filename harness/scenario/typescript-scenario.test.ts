@@ -73,10 +73,10 @@ export default scenario({
   ]);
 });
 
-test('a body may take its whole stage, and declare no faults as in holdfast 0.1', async () => {
+test('a body may take its whole stage', async () => {
   const body = (lines: string): string =>
-    `import { scenario } from 'holdfast';\nexport default scenario({ hypothesis: 'It holds.', body: async (stage) => {\n${lines}\n} });`;
-  expect(await problemsOf(body("await stage.inject('freeze', await stage.vipHolder());"))).toEqual([]);
+    `import { scenario } from 'holdfast';\nexport default scenario({ hypothesis: 'It holds.', faults: { freeze: { fault: 'freeze', target: 'all' } }, body: async (stage) => {\n${lines}\n} });`;
+  expect(await problemsOf(body("await stage.inject('freeze');"))).toEqual([]);
   expect(await problemsOf(body("await stage.inject('freez', 'all');\nawait stage.observ(1);"))).toEqual([
     '3:20: unknown fault of this scenario "freez"; did you mean freeze?',
     '4:13: unknown method "observ"; did you mean observe?',

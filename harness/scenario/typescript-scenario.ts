@@ -24,7 +24,7 @@ import {
 
 type KeySetOf<T> = Readonly<Record<keyof T, true>>;
 
-/** The valid keys of a scenario. `besides` comes from holdfast 0.1, as does the stage's `vipHolder` below. */
+/** The valid keys of a scenario. */
 const SCENARIO_KEYS = {
   ...{
     hypothesis: true,
@@ -50,8 +50,7 @@ const SCENARIO_KEYS = {
     body: true,
   },
   drill: true,
-  besides: true,
-} satisfies KeySetOf<ScenarioDefinition & { besides: unknown }>;
+} satisfies KeySetOf<ScenarioDefinition>;
 const STAGE_MEMBERS = {
   ...{
     cluster: true,
@@ -64,8 +63,8 @@ const STAGE_MEMBERS = {
     vipLeaves: true,
   },
   ...{ steadyAgain: true, demand: true, logapi: true, durationMs: true, sinceAdvertMs: true, note: true },
-  ...{ vipHolder: true, perform: true, kubernetesReacts: true, isQuorumLost: true },
-} satisfies KeySetOf<Stage & { vipHolder: unknown }>;
+  ...{ perform: true, kubernetesReacts: true, isQuorumLost: true },
+} satisfies KeySetOf<Stage>;
 const INJECTION_MEMBERS = {
   id: true,
   targets: true,
@@ -142,9 +141,6 @@ function findScenarioProblems(program: Program): readonly ScenarioCodeProblem[] 
   const valueOf = (name: string): AnyNode | undefined => entries.find((one) => one.name === name)?.value;
   const faults = resolveObjectLiteral(program, valueOf('faults'));
   const keys = unknownKeyProblems('key', entries, SCENARIO_KEYS);
-  // A scenario without `faults` has the format of holdfast 0.1, unless it spreads another scenario that may declare them.
-  const isLegacyFormat =
-    valueOf('faults') === undefined && keys.length === 0 && literalKeysOf(definition) !== undefined;
   return [
     ...unknown,
     ...keys,
@@ -155,10 +151,7 @@ function findScenarioProblems(program: Program): readonly ScenarioCodeProblem[] 
       stringLiteralProblems(one, (name) => resolveChecks([name])),
     ),
     ...arrayLiteralElements(valueOf('limits')).flatMap((one) => stringLiteralProblems(one, parseLimit)),
-    ...scenarioBodyProblems(
-      valueOf('body'),
-      isLegacyFormat ? FAULTS.map(({ name }) => name) : literalKeysOf(faults),
-    ),
+    ...scenarioBodyProblems(valueOf('body'), literalKeysOf(faults)),
   ];
 }
 

@@ -28,7 +28,6 @@ import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { pluralize } from '../../util/text.ts';
 import { jsonFlag } from '../flags/options.ts';
 import { TERMINAL_WRITERS } from '../in-pod.ts';
-import { descriptionWithLegacyKeys } from '../terminal/former-keys.ts';
 import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { hiddenDefectLines } from '../views/lint.ts';
 
@@ -192,7 +191,7 @@ function printAttachResult(
   { output }: AttachFlags,
 ): void {
   const limits = [...notChecked, ...describeClusterLimitations(discovery)];
-  const value = { run: runId, topology: descriptionWithLegacyKeys(discovery.topology), limits, defects };
+  const value = { run: runId, topology: discovery.topology, limits, defects };
   printResult(output, value, describeAttachedCluster(discovery, limits, defects).join('\n'));
 }
 

@@ -10,7 +10,6 @@ import { UsageError } from '../../util/errors.ts';
 import { formatDuration, markdownTable } from '../../util/text.ts';
 import { jsonFlag, RUN_ARGUMENT_HELP } from '../flags/options.ts';
 import { type OutputFormat, alignColumns, printResult } from '../terminal/outputs.ts';
-import { comparisonWithLegacyKeys } from '../terminal/former-keys.ts';
 import { findRunFolder } from './report.ts';
 
 const COMPARE_HELP = `
@@ -55,7 +54,7 @@ export function defineCommand(command: Command): void {
       const comparison = compareRuns([run, ...others].map((one) => readRunResult(one, reports)));
       printResult(
         output,
-        comparisonWithLegacyKeys(comparison),
+        comparison,
         markdown ? renderComparisonMarkdown(comparison) : renderComparisonText(comparison),
       );
     });

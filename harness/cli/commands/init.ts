@@ -40,8 +40,6 @@ Examples:
 
 interface InitFlags {
   readonly cluster?: string;
-  /** The former name of --cluster. */
-  readonly from?: string;
   readonly inventory?: string;
 }
 
@@ -53,13 +51,12 @@ export function defineCommand(command: Command): void {
       'Ansible inventory or Vagrantfile for lab.yaml, if the repository has several',
     )
     .option(CLUSTER_FLAG, 'attached cluster to copy into the files of a lab')
-    .addOption(new Option('--from <cluster>').hideHelp())
     .addHelpText('after', INIT_HELP)
     .action(initAction);
 }
 
 async function initAction(folder: string | undefined, flags: InitFlags): Promise<void> {
-  const { inventory, cluster: from = flags.from } = flags;
+  const { inventory, cluster: from } = flags;
   if (inventory !== undefined && (from ?? folder) !== undefined)
     throw new UsageError(
       `--inventory cannot be combined with ${from === undefined ? 'a folder' : '--cluster'}`,

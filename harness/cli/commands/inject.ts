@@ -10,15 +10,11 @@ import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
 import { addFlags, flagParser, jsonFlag, requestFromFlags } from '../flags/options.ts';
-import { faultPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
 import { printResult, printText, type ProgressFlags } from '../terminal/outputs.ts';
 import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 
 interface InjectFlags extends ProgressFlags {
   readonly for: number;
-  readonly deadline?: number;
-  /** The former name of --deadline. */
-  readonly limit?: number;
   readonly dryRun?: true;
   readonly topology?: string;
 }
@@ -40,7 +36,6 @@ export function defineCommand(command: Command): void {
   addFlags(command, INJECT_OPTIONS)
     .argument('<fault>', 'fault to inject (see holdfast list)')
     .argument('<target>', 'host name, alias or role, or a comma-separated list')
-    .addOption(new Option('--limit <duration>').argParser(flagParser(INJECT_OPTIONS.limitMs)).hideHelp())
     .option('--dry-run', 'show what the fault would do, without changing anything')
     .option('--verbose', 'with --dry-run: print the commands for each host')
     .option('--topology <name|file>', 'with --dry-run: use this topology instead of a lab')
@@ -51,14 +46,14 @@ export function defineCommand(command: Command): void {
 
 async function injectAction(fault: string, target: string, flags: InjectFlags): Promise<void> {
   const { topology, output } = flags;
-  const options = requestFromFlags(INJECT_OPTIONS, { ...flags, deadline: flags.deadline ?? flags.limit });
+  const options = requestFromFlags(INJECT_OPTIONS, flags);
   const request = { ...options, fault, target, durationMs: flags.for };
   const progress = new TerminalProgress(flags);
   if (flags.dryRun) {
     const { note, ...preview } = await previewInjection(request, terminalProgressHooks(progress), topology);
     const showsScripts = flags.verbose === true;
     const text = `${note === undefined ? '' : `${note}\n`}${renderFaultPreview(preview, { showsScripts })}${showsScripts ? '' : `\n${VERBOSE_HINT}\n`}`;
-    printResult(output, { ...faultPreviewWithLegacyKeys(preview), note }, text);
+    printResult(output, { ...preview, note }, text);
     return;
   }
   if (topology !== undefined) {

@@ -16,13 +16,7 @@ import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindingsIfSet, loadAcceptedWeaknesses } from '../../run/options/accepted-findings.ts';
 import { loadLimits } from '../../run/options/settings-file.ts';
 import { pluralize } from '../../util/text.ts';
-import {
-  acceptFindingsFlag,
-  acceptFlag,
-  jsonFlag,
-  RUN_ARGUMENT_HELP,
-  settingsFlag,
-} from '../flags/options.ts';
+import { acceptFlag, jsonFlag, RUN_ARGUMENT_HELP, settingsFlag } from '../flags/options.ts';
 import { announceSettingsFile } from '../settings.ts';
 import { createNotePrinter, type OutputFormat, printResult } from '../terminal/outputs.ts';
 import { type JudgementDifference, differencesBetween } from '../views/judge-differences.ts';
@@ -42,7 +36,6 @@ interface JudgeFlags {
   readonly settings?: string;
   readonly write?: true;
   readonly accept?: true;
-  readonly acceptFindings?: true;
 }
 
 export function defineCommand(command: Command): void {
@@ -51,7 +44,6 @@ export function defineCommand(command: Command): void {
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .addOption(settingsFlag('limits and what you accept, which replace those of the run'))
     .addOption(acceptFlag('findings and violations'))
-    .addOption(acceptFindingsFlag())
     .option('--write', 'replace the existing reports')
     .addOption(jsonFlag('print the new verdict and the differences as JSON'))
     .addHelpText(
@@ -77,7 +69,7 @@ Examples:
         readRunStartedEvent(join(folder, 'journal.jsonl'))?.topologyFile,
       );
       if (write) requireOwnReports(folder);
-      const path = (flags.accept ?? flags.acceptFindings) ? acceptRun(folder, file, flags) : file;
+      const path = flags.accept ? acceptRun(folder, file) : file;
       const rejudged = judgeAgain(folder, loadLaterSettings(path));
       if (write)
         backUpResultIfVerdictChanged(folder, rejudged.report.result).forEach(createNotePrinter(false));
@@ -97,7 +89,7 @@ function loadLaterSettings(file: string | undefined): LaterSettings {
 }
 
 /** Returns the path of the settings file, which may be new. */
-function acceptRun(folder: string, file: string | undefined, { accept }: JudgeFlags): string | undefined {
+function acceptRun(folder: string, file: string | undefined): string | undefined {
   const acceptor = createAcceptor(file);
   const later = loadLaterSettings(file);
   // The entries of the run itself do not count, because those of the file will replace them.
@@ -106,7 +98,7 @@ function acceptRun(folder: string, file: string | undefined, { accept }: JudgeFl
     accept: later.accept ?? [],
     acceptFindings: acceptor.entries,
   }).report;
-  const { notes } = acceptor.write(result.userFiles?.findings ?? [], accept ? result.scenarios : []);
+  const { notes } = acceptor.write(result.userFiles?.findings ?? [], result.scenarios);
   notes.forEach(createNotePrinter(false));
   return file ?? findSettingsFile();
 }

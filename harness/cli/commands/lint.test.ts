@@ -45,7 +45,7 @@ function folderWith(files: Readonly<Record<string, string>>): string {
 
 describe('lint', () => {
   test('finds the weaknesses of the reference design, and fewer with a third etcd member', () => {
-    const [seed, three] = lint(['seed', 'three-etcd']);
+    const [seed, three] = lint(['reference', 'three-etcd']);
     expect(seed?.findings.map(({ id }) => id)).toEqual([
       'etcd-tolerates-nothing',
       'etcd-on-nodes',
@@ -67,7 +67,7 @@ describe('lint', () => {
 
   test('shows consequence and remedy, the most severe findings first', () => {
     const folder = folderWith({ 'bad.conf': CONF(100).replace('-fsk', '-sk').replace('-m 1 ', '') });
-    const text = renderLint(lint([join(folder, 'bad.conf'), 'seed']));
+    const text = renderLint(lint([join(folder, 'bad.conf'), 'reference']));
     expect(text.indexOf('Weaknesses')).toBeLessThan(text.indexOf('Mistakes'));
     expect(text).toContain('check-ignores-errors');
     expect(text).toContain('    → add -f. If the apiservers answer 401');
@@ -125,7 +125,7 @@ describe('holdfast lint', () => {
     const path = join(folderWith({ 'cluster.yaml': 'name: my-cluster\n' }), 'cluster.yaml');
     expect(await run(path)).toMatchObject({
       code: 1,
-      reports: [{ subject: path, findings: lint(['seed'])[0]?.findings }],
+      reports: [{ subject: path, findings: lint(['reference'])[0]?.findings }],
     });
   });
 

@@ -16,14 +16,7 @@ import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindings } from '../../run/options/accepted-findings.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { isForeignFile, replaceFile } from '../../util/files.ts';
-import {
-  acceptFindingsFlag,
-  acceptFlag,
-  CLUSTER_FLAG,
-  jsonFlag,
-  settingsFlag,
-  topologiesFlag,
-} from '../flags/options.ts';
+import { acceptFlag, CLUSTER_FLAG, jsonFlag, settingsFlag, topologiesFlag } from '../flags/options.ts';
 import { announceSettingsFile } from '../settings.ts';
 import { createNotePrinter, printResult, type ProgressFlags } from '../terminal/outputs.ts';
 import { renderLintJunit, renderLint } from '../views/lint.ts';
@@ -84,7 +77,6 @@ export function defineCommand(command: Command): void {
     .option('--drain', 'with --without: a drain of the hosts instead of their sudden loss')
     .addOption(settingsFlag('accepted findings'))
     .addOption(acceptFlag('findings'))
-    .addOption(acceptFindingsFlag().implies({ accept: true }))
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
     .addHelpText('after', LINT_HELP)

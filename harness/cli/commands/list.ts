@@ -84,10 +84,7 @@ const CATALOGUE_READERS: CatalogueReaders = {
   targets: () => TARGET_SUMMARIES,
   probes: () => probes.map(({ name, summary }) => ({ name, summary })),
   checks: () =>
-    [...CHECKS_BY_NAME].map(([name, check]) => ({
-      name,
-      summary: name === check.name ? check.question : `former name of ${check.name}`,
-    })),
+    [...new Set(CHECKS_BY_NAME.values())].map(({ name, question }) => ({ name, summary: question })),
   rules: () =>
     [...LINT_RULES.values()].map(({ id, severity, summary, remedy, needs }) => ({
       name: id,

@@ -6,7 +6,7 @@ import { renderChangePredictions, renderPredictions } from './predict.ts';
 
 it('the prediction shows what a third etcd member improves', async () => {
   const predictions = await Promise.all(
-    ['seed', 'three-etcd'].map((name) => predict(designOfTopology(name))),
+    ['reference', 'three-etcd'].map((name) => predict(designOfTopology(name))),
   );
   const text = renderPredictions(predictions);
   expect(text).toMatch(/^scenario +reference +three-etcd$/m);
@@ -30,7 +30,7 @@ it('a VIP of kube-vip moves when its lease has expired', async () => {
 });
 
 it('shows what single changes would improve, under the names that --change takes', async () => {
-  const predictions = await predictChanges(designOfTopology('seed'));
+  const predictions = await predictChanges(designOfTopology('reference'));
   expect(predictions.map(({ cluster }) => cluster)).toEqual([
     'reference',
     'etcd.members=3',

@@ -9,7 +9,6 @@ import { pasteableCommand } from '../../hosts/host.ts';
 import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
 import { openFindingsOf } from '../../judge/user-files/user-files.ts';
 import { proposeEntries } from '../../judge/violations/proposed-entries.ts';
-import { createAcceptor, type Acceptor } from '../../run/options/acceptor.ts';
 import { CHANGE_OPTIONS, DEFAULT_REPORTS_FOLDER } from '../../run/options/options.ts';
 import { loadSettings, type ProjectSettings } from '../../run/options/settings-file.ts';
 import { runScenarios } from '../../run/run.ts';
@@ -20,7 +19,7 @@ import { UsageError } from '../../util/errors.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { unknownNameError } from '../../util/suggest.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
-import { acceptFindingsFlag, addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { sendNotifications } from '../notify.ts';
 import { printRunOutcome } from '../terminal/outcome.ts';
 import { printResult, type ProgressFlags } from '../terminal/outputs.ts';
@@ -33,7 +32,6 @@ interface RunFlags extends ProgressFlags {
   readonly suite?: string;
   readonly settings?: string;
   readonly dryRun?: true;
-  readonly acceptFindings?: true;
 }
 
 const RUN_HELP = `
@@ -55,7 +53,6 @@ export function defineCommand(command: Command): void {
       '--suite <name>',
       `suite to run (default: ${SHORT_JOB} for your own lab, or else ${DEFAULT_SUITE})`,
     )
-    .addOption(acceptFindingsFlag())
     .option('--dry-run', 'show what the run would do, without changing anything')
     .option('--verbose', 'print every event and check; with --dry-run, the commands for each host')
     .addOption(jsonFlag('print result.json to stdout'))
@@ -68,13 +65,7 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
   const settings = loadSettings(options.settings, options.topology ?? defaultTopology());
   const { cluster, shard } = options;
   const scenarios = selectedScenarioNames(names, flags.suite);
-  if (flags.acceptFindings && (changes || flags.dryRun)) {
-    throw new UsageError(`--accept-findings cannot be combined with ${changes ? '--change' : '--dry-run'}`, {
-      hint: 'run without it, and then: holdfast judge --accept',
-    });
-  }
-  const acceptor = flags.acceptFindings && createAcceptor(settings.file);
-  const request = { ...options, scenarios, acceptFindings: acceptor?.entries };
+  const request = { ...options, scenarios };
   if (cluster !== undefined) await attachOnFirstUse(cluster, settings);
   const progress = new TerminalProgress({ ...flags, isBrief: !flags.verbose });
   if (changes && cluster !== undefined) {
@@ -98,7 +89,7 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
     return changes ? tryChange({ ...request, changes }, watching) : runScenarios(request, watching);
   });
   printRunOutcome(outcome.folder, outcome.report, flags);
-  for (const text of acceptOrOffer(outcome.result, flags, acceptor)) progress.note(text);
+  for (const text of offerToAccept(outcome.result, flags)) progress.note(text);
   // A shard sends no notification, because `holdfast merge-reports` sends one for the whole run.
   const notify = shard ? [] : loadSettings(outcome.result.run.settings).notify;
   for (const text of await sendNotifications(notify, outcome.report)) progress.note(text);
@@ -107,15 +98,10 @@ async function runAction(names: readonly string[], flags: RunFlags): Promise<voi
 }
 
 /** Returns the notes for the user. */
-function acceptOrOffer(
+function offerToAccept(
   { userFiles, run, scenarios }: RunResultFile,
   { reports, settings }: RunFlags,
-  acceptor?: Acceptor,
 ): readonly string[] {
-  if (acceptor)
-    return userFiles
-      ? acceptor.write(userFiles.findings).notes
-      : ['no findings to accept: only a lab with your files or commands has findings; try holdfast lint'];
   if (openFindingsOf(userFiles).length + proposeEntries(scenarios).length === 0) return [];
   const words = [
     ...['holdfast', 'judge', run.id, '--accept'],

@@ -1,6 +1,5 @@
 // Adds the flags that every command has, and lets environment variables set the defaults of flags.
 import { Command, Option } from 'commander';
-import { parseDurationMs } from '../../util/duration.ts';
 import type { OutputFormat } from '../terminal/outputs.ts';
 
 /**
@@ -18,12 +17,6 @@ const COMMAND_FLAGS_WITHOUT_ENV_VARIABLE = [
   'predict --topology',
 ];
 
-/** Hidden flags have no variable, except for these, which --help once showed. */
-const HIDDEN_FLAGS_WITH_ENV_VARIABLE = ['inject --limit', 'init --from'];
-
-/** Maps each renamed flag to its former name. The former names still work, but --help does not show them. */
-const FORMER_FLAG_NAMES: Readonly<Record<string, string>> = { '--cluster': '--run' };
-
 /** A command whose flags can also be set by environment variables, such as `HOLDFAST_REPORTS` for `--reports`. */
 export class CommandWithEnvDefaults extends Command {
   override createCommand(name?: string): Command {
@@ -36,27 +29,12 @@ export class CommandWithEnvDefaults extends Command {
     const value = process.env[variable];
     const isOff = option.isBoolean() && value === '0';
     const usage = `${this.name()} ${option.long ?? ''}`;
-    const mayBeSet = option.hidden
-      ? HIDDEN_FLAGS_WITH_ENV_VARIABLE.includes(usage)
-      : !FLAGS_WITHOUT_ENV_VARIABLE.includes(option.long ?? '') &&
-        !COMMAND_FLAGS_WITHOUT_ENV_VARIABLE.includes(usage);
-    // --limit is a duration for `inject`, but a text such as "api outage 5s" for other commands. Each command ignores a HOLDFAST_LIMIT of
-    // the other form.
-    const isForOtherCommand =
-      option.flags === '--limit <duration>'
-        ? /\s/.test(value ?? '')
-        : option.long === '--limit' && parseDurationMs(value ?? '') !== undefined;
-    if (value && !isOff && !isForOtherCommand && mayBeSet) option.env(variable);
-    super.addOption(option);
-    const former = FORMER_FLAG_NAMES[option.long ?? ''];
-    if (former !== undefined) {
-      const alias = new Option(`${former} <value>`).hideHelp();
-      super.addOption(alias);
-      this.on(`option:${alias.name()}`, (given: string) =>
-        this.setOptionValueWithSource(option.attributeName(), given, 'cli'),
-      );
-    }
-    return this;
+    const mayBeSet =
+      !option.hidden &&
+      !FLAGS_WITHOUT_ENV_VARIABLE.includes(option.long ?? '') &&
+      !COMMAND_FLAGS_WITHOUT_ENV_VARIABLE.includes(usage);
+    if (value && !isOff && mayBeSet) option.env(variable);
+    return super.addOption(option);
   }
 }
 

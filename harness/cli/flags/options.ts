@@ -75,11 +75,6 @@ export function settingsFlag(what: string): Option {
   return new Option('--settings <file>', `file with ${what} (default: the holdfast.yaml of the project)`);
 }
 
-/** The predecessor of --accept, which accepts only findings. */
-export function acceptFindingsFlag(): Option {
-  return new Option('--accept-findings').hideHelp();
-}
-
 export const RUN_ARGUMENT_HELP = 'run ID, run directory, or "latest"';
 
 /** --topology for the commands that take several. */

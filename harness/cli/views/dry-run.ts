@@ -8,7 +8,6 @@ import { renderScenarioPreview, summarizeScenarioPreview } from '../../run/previ
 import { VERBOSE_HINT } from '../../scenario/safety/preview.ts';
 import { type SafetyRefusal, uniqueRefusals } from '../../scenario/safety/refusals.ts';
 import { formatDuration } from '../../util/text.ts';
-import { runPreviewWithLegacyKeys } from '../terminal/former-keys.ts';
 import { alignColumns, type OutputFormat, printResult } from '../terminal/outputs.ts';
 import { failingFindingLines, hiddenDefectLines } from './lint.ts';
 
@@ -22,7 +21,7 @@ interface PreviewDisplayOptions {
 }
 
 export function printPreview(preview: RunPreview, display: PreviewDisplayOptions): void {
-  printResult(display.output, runPreviewWithLegacyKeys(preview), renderPreview(preview, display));
+  printResult(display.output, preview, renderPreview(preview, display));
 }
 
 export function renderPreview(preview: RunPreview, { verbose = false }: PreviewDisplayOptions): string {

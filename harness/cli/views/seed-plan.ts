@@ -10,7 +10,6 @@ import { refuseReleaseFlags } from '../../run/labs/choose-profile.ts';
 import { bundleInstallChoices } from '../../run/labs/cluster-builder.ts';
 import type { ProfileFlags } from '../../run/options/options.ts';
 import { UsageError } from '../../util/errors.ts';
-import { installPlanWithLegacyKeys } from '../terminal/former-keys.ts';
 import { type OutputFormat, printResult } from '../terminal/outputs.ts';
 
 export interface InstallPlanFlags {
@@ -37,7 +36,7 @@ export async function printInstallPlan(flags: InstallPlanFlags & ProfileFlags): 
     topology,
   );
   const head = { profile: V145_PROFILE.name, topology: topology.name, bundle: bundle?.path };
-  printResult(flags.output, { ...head, ...installPlanWithLegacyKeys(plan) }, renderInstallPlan(head, plan));
+  printResult(flags.output, { ...head, ...plan }, renderInstallPlan(head, plan));
 }
 
 interface InstallPlanHeader {

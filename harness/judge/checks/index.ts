@@ -72,7 +72,7 @@ const DRILL_CHECKS = [
 
 const ALL_CHECKS = [...MANDATORY_CHECKS, ...OPTIONAL_CHECKS, runbookCompleted, clusterWhole];
 
-/** Names that checks had in earlier versions, and that scenario files and journals still use. */
+/** Names that checks have in stored journals and baselines. */
 const CHECKS_BY_FORMER_NAME = {
   'api-outage-within-budget': outcomeAsExpected,
   'every-failover-within-budget': vipMovedWithinBudget,

@@ -29,7 +29,7 @@ function refusal(labs: readonly FoundTestbed[], cluster?: string): string {
 describe('a command that needs one cluster', () => {
   it('uses the only one, or the one with the given name or run ID', () => {
     expect(pickCluster([lab('a')], undefined).descriptor.runId).toBe('a');
-    expect(pickCluster([lab('a')], 'seed').descriptor.runId).toBe('a');
+    expect(pickCluster([lab('a')], 'reference').descriptor.runId).toBe('a');
     expect(pickCluster([lab('a'), lab('b')], 'b').descriptor.runId).toBe('b');
   });
 
@@ -40,14 +40,14 @@ describe('a command that needs one cluster', () => {
       ...own,
       descriptor: { ...own.descriptor, runId: 'b', topology: { ...topology, cluster } },
     };
-    expect(pickCluster([own, attached], 'seed').descriptor.runId).toBe('b');
+    expect(pickCluster([own, attached], 'reference').descriptor.runId).toBe('b');
     expect(pickCluster([own, attached], 'a').descriptor.runId).toBe('a');
   });
 
   it('reports several clusters, an unknown name, and no cluster', () => {
     const several = '2 clusters exist\n→ choose one with --cluster: a (reference), b (reference)';
     expect(refusal([lab('a'), lab('b')])).toBe(several);
-    expect(refusal([lab('a'), lab('b')], 'seed')).toBe(several);
+    expect(refusal([lab('a'), lab('b')], 'reference')).toBe(several);
     expect(refusal([lab('a')], 'c')).toBe('no cluster named c\n→ existing clusters: a (reference)');
     expect(refusal([])).toBe(
       'no cluster exists\n→ create one with holdfast up, or register one with holdfast attach',

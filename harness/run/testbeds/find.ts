@@ -5,7 +5,6 @@ import { findEngine } from '../../lab/providers/engine/engine.ts';
 import { InventoryProvider } from '../../lab/providers/inventory/inventory.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { resolveFormerName } from '../../domain/former-names.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
 import { unknownNameError } from '../../util/suggest.ts';
 
@@ -119,10 +118,9 @@ export function filterClustersByName<L extends Pick<FoundTestbed, 'descriptor'>>
   cluster: string | undefined,
 ): readonly L[] {
   if (cluster === undefined) return testbeds;
-  const named = (name: string): readonly L[] =>
-    testbeds.filter(({ descriptor: { runId, topology } }) => [runId, topology.name].includes(name));
-  const exact = named(cluster);
-  const matching = exact.length > 0 ? exact : named(resolveFormerName(cluster));
+  const matching = testbeds.filter(({ descriptor: { runId, topology } }) =>
+    [runId, topology.name].includes(cluster),
+  );
   const attached = matching.filter(({ descriptor }) => !descriptor.topology.cluster.isLab);
   return attached.length > 0 ? attached : matching;
 }

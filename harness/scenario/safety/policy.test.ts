@@ -47,7 +47,6 @@ describe('an attached cluster', () => {
 describe('a lab', () => {
   it('needs no --yes-break, but a wrong name is an error', () => {
     expect(() => requireConsent(LAB, {}, WHAT)).not.toThrow();
-    expect(() => requireConsent(LAB, { yesBreak: 'seed' }, WHAT)).not.toThrow();
     expect(() => requireConsent(LAB, { yesBreak: 'prod' }, WHAT)).toThrow(UsageError);
   });
 

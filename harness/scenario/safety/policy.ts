@@ -1,7 +1,6 @@
 // What the user has allowed, and which defaults apply to labs and to attached clusters. The policy is plain JSON, because it is sent to the
 // scenario process.
 import type { TestbedDescriptor } from '../../domain/description.ts';
-import { resolveFormerName } from '../../domain/former-names.ts';
 import { UsageError } from '../../util/errors.ts';
 
 /** The values of the safety flags of `holdfast run` and `holdfast inject`. */
@@ -63,9 +62,7 @@ export function effectiveAbortConditions(
 export function requireConsent(clusterRecord: ClusterRecord, { yesBreak }: SafetyPolicy, what: string): void {
   const { name } = clusterRecord.topology;
   const hint = `Add --yes-break ${name} to allow this. --dry-run shows what would be done on each host, how it is undone, and which applications may stop`;
-  const isMeant =
-    yesBreak === name || (clusterRecord.topology.cluster.isLab && resolveFormerName(yesBreak ?? '') === name);
-  if (yesBreak !== undefined && !isMeant) {
+  if (yesBreak !== undefined && yesBreak !== name) {
     throw new UsageError(
       `--yes-break ${yesBreak} does not match the cluster ${name}: ${what} did not run, and nothing was changed`,
       { hint },

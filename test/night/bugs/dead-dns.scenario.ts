@@ -1,5 +1,6 @@
 // kubernetes#125467: kube-proxy leaves UDP flows with a pod that has stopped serving.
-import { nodeGraceMs, scenario, useDns } from '../../../harness/index.ts';
+import { nodeGraceMs, scenario } from '../../../harness/index.ts';
+import { switchDnsVariant } from '../../../harness/scenario-helpers.ts';
 import { kubectl } from './kubectl.ts';
 
 /** Prints the pod that answers the kept port: of the lasting flows, its own was used last. */
@@ -10,8 +11,8 @@ export default scenario({
     'A resolver that keeps its port gets another DNS pod when the node of its own is no longer Ready.',
   faults: { powerCut: { fault: 'power-off', oneOf: 'masters' } },
   setting: {
-    prepare: (cluster) => useDns(cluster, 'daemonset'),
-    clear: (cluster) => useDns(cluster, 'none'),
+    prepare: (cluster) => switchDnsVariant(cluster, 'daemonset'),
+    clear: (cluster) => switchDnsVariant(cluster, 'none'),
   },
   // The grace period of the node, after a change of the controller-manager's leader.
   limits: ['dns outage 80s'],

@@ -1,5 +1,6 @@
 // kubernetes#107457: after a restore without a bump of the revision, watches miss changes, and get no error.
-import { restoreEtcd, saveEtcd, scenario } from '../../../harness/index.ts';
+import { scenario } from '../../../harness/index.ts';
+import { restoreEtcd, saveEtcd } from '../../../harness/scenario-helpers.ts';
 import withBump from '../../../scenarios/etcd-snapshot-restore.scenario.ts';
 
 export default scenario({

@@ -152,7 +152,7 @@ describe('the test cluster and its copy', () => {
     const before = await stateOf(lab);
     expect(await succeed('init', '--cluster', 'foreign', plain)).not.toContain('Edit the copy');
     expect(await stateOf(lab)).toEqual(before);
-    expect((await holdfast('init', '--from', 'foreign', plain)).exitCode).toBe(3);
+    expect((await holdfast('init', '--cluster', 'foreign', plain)).exitCode).toBe(3);
   });
 
   test('the cluster is measured', async () => {

@@ -83,7 +83,7 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
   beforeAll(async () => {
     const provider = await newProvider();
     lab = await provider.provision({
-      topology: loadTopology('seed').topology,
+      topology: loadTopology('reference').topology,
       runId,
       progress: silentProgress,
     });

@@ -12,7 +12,7 @@ const OUTPUT_INTERVAL_MS = 20_000;
 
 /** Two masters, and the observer in the other half of the network: a netmask of 24 bits would part them. */
 export function topologyUnderTest(machines = process.env['VAGRANT_TEST_MACHINES']): DescribedTopology {
-  const { topology } = loadTopology('seed');
+  const { topology } = loadTopology('reference');
   if (machines === 'five') return topology;
   const [first, second] = hostsWithRole(topology, 'master');
   if (!first || !second) throw new Error('the seed has three masters');

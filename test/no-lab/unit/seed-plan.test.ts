@@ -17,7 +17,7 @@ import { compareWithPlan } from '../../night/legacy/compare.ts';
 import { recordedLab } from '../../night/legacy/recorder.ts';
 import { FakeHost } from '../../support/hosts/fake-host.ts';
 
-const { topology } = loadTopology('seed');
+const { topology } = loadTopology('reference');
 const TOKEN = '6c7750.6c759069627a3c78';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-bundle-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -33,7 +33,7 @@ function newFolder(): { readonly folder: string; readonly put: (...names: readon
   return { folder, put };
 }
 
-const { topology } = loadTopology('seed');
+const { topology } = loadTopology('reference');
 
 test('patterns only match files in their own folder', async () => {
   const { folder, put } = newFolder();

@@ -10,7 +10,7 @@ import { planV145Install } from '../plan/plan.ts';
 import { KnownErrorRepairer } from './repairs.ts';
 import { type InstallActionContext, runWithRepairs } from './supervised.ts';
 
-const { topology } = loadTopology('seed');
+const { topology } = loadTopology('reference');
 const MASTER = '10-10-102-91.master';
 const NODE = '10-10-103-96.node';
 

@@ -6,7 +6,7 @@ import { loadTopology } from '../../../config/read-topology.ts';
 import { planV145Install, repairsForOutput, parseJoinToken } from './plan.ts';
 import { INSTALL_STEPS } from './rows.ts';
 
-const plan = planV145Install({ topology: loadTopology('seed').topology, manifests: NO_MANIFESTS });
+const plan = planV145Install({ topology: loadTopology('reference').topology, manifests: NO_MANIFESTS });
 
 function outputOf(name: string): string {
   return readFileSync(new URL(`../../../../test/fixtures/seed/outputs/${name}.txt`, import.meta.url), 'utf8');

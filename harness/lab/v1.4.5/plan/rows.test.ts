@@ -23,7 +23,7 @@ const seedText = (name: string): string => readFileSync(new URL(name, SEED), 'ut
 const entries = parse(seedText('commands.yaml')) as readonly SeedEntry[];
 const textOf = ({ command, says }: SeedEntry): string => command ?? says ?? '';
 
-const { topology } = loadTopology('seed');
+const { topology } = loadTopology('reference');
 const TOKEN = '6c7750.6c759069627a3c78';
 
 /** Plans with both options of every choice. */
