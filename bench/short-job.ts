@@ -11,7 +11,7 @@ import { chooseHostPrograms } from '../harness/run/labs/choose-programs.ts';
 import { prepareImages, withDockerEngine } from '../harness/run/labs/prepare-images.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
-import { checkOut as checkOutExample, shortJob } from '../test/night/commits/repository.ts';
+import { checkOut as checkOutExample, SHORT_JOB_OF_EXAMPLE } from '../test/night/commits/repository.ts';
 import { checkOut, holdfast, KUBERNETES, RELEASE_FLAGS, ROOT } from './checkouts.ts';
 
 interface Job {
@@ -32,11 +32,10 @@ const folder = await mkdtemp(join(tmpdir(), 'holdfast-short-job-'));
 
 async function secondsOf({ checkout, example, exitCode, before }: Job, signal: AbortSignal): Promise<number> {
   process.chdir(example);
-  const { scenarios, flags } = shortJob();
   const options = { signal, onLine: console.error };
   const startedMs = performance.now();
   if (before) await runLocal(before, options);
-  const words = ['run', ...scenarios, ...flags, ...RELEASE_FLAGS];
+  const words = ['run', ...SHORT_JOB_OF_EXAMPLE, '--topology', 'lab.yaml', ...RELEASE_FLAGS];
   await holdfast(checkout, words, { ...options, acceptExitCodes: [exitCode] });
   return (performance.now() - startedMs) / 1000;
 }

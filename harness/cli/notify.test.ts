@@ -42,7 +42,7 @@ test('a run is summarized where holdfast.yaml says, and again after an error', a
   expect(await sendNotifications([slack], GOOD)).toEqual([]);
   expect(bodies).toHaveLength(1);
   expect(bodies[0]).toMatch(
-    /^\/secret \{"text":"\*PASS\* Your cluster survived .*\\nCluster “seed”, Kubernetes v1\.20\.2, .*\\nDo first: .*"\}$/,
+    /^\/secret \{"text":"\*PASS\* Losing the active node .*\\nCluster “seed”, Kubernetes v1\.20\.2, .*\\nDo first: .*"\}$/,
   );
 });
 

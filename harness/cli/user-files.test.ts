@@ -20,7 +20,6 @@ import { resolveDeclaredFault } from '../scenario/declared-faults.ts';
 import { resolveTargets } from '../scenario/targets.ts';
 import { asError, explainError } from '../util/errors.ts';
 import { loadDesigns } from '../advise/designs.ts';
-import { makeProgram } from './program.ts';
 import { renderPreview } from './views/dry-run.ts';
 import { parseDurationMs } from '../util/duration.ts';
 
@@ -86,22 +85,6 @@ test('misspelt settings do not pass for a topology', () => {
 
 test('a loop of includes is named', () => {
   expect(() => lint([input('loop-a.conf')])).toThrow(/loop-a.conf → .*loop-b.conf → .*loop-a.conf/);
-});
-
-test('HOLDFAST_LIMIT goes only to the command that it is meant for', async () => {
-  onTestFinished(() => void vi.stubEnv('HOLDFAST_LIMIT', undefined));
-  const takes = async (name: string, value: string): Promise<boolean | undefined> => {
-    vi.stubEnv('HOLDFAST_LIMIT', value);
-    const { commands } = await makeProgram(['node', 'holdfast', name]);
-    return commands
-      .find((one) => one.name() === name)
-      ?.options.some(({ envVar }) => envVar === 'HOLDFAST_LIMIT');
-  };
-  expect([await takes('inject', 'api outage 5s'), await takes('run', 'api outage 5s')]).toEqual([
-    false,
-    true,
-  ]);
-  expect([await takes('inject', '1m30s'), await takes('run', '1m30s')]).toEqual([true, false]);
 });
 
 describe('a scenario', () => {

@@ -16,6 +16,7 @@ const LIMIT_EXAMPLES = [
   'service availability 99.5%',
   'bystanders outage 30s',
   'data loss 60s',
+  'recovery 5m',
 ];
 
 /** In place of a scenario's name, this stands for every scenario that loses one host, program or zone at a time. */
@@ -26,8 +27,8 @@ export interface UserLimit {
   readonly text: string;
   /** A capability such as "api", or the name of a single series. */
   readonly subject: string;
-  readonly kind: 'outage' | 'availability' | 'loss';
-  /** The longest accepted outage or loss of data in milliseconds, or the lowest accepted availability from 0 to 1. */
+  readonly kind: 'outage' | 'availability' | 'loss' | 'recovery';
+  /** The longest accepted outage, loss of data or time to recover in milliseconds, or the lowest accepted availability from 0 to 1. */
   readonly value: number;
   /** The names of the scenarios to which the limit applies, in which `*` matches any text. Absent if it applies to all. */
   readonly scenarios?: readonly string[] | undefined;
@@ -35,8 +36,10 @@ export interface UserLimit {
 
 /** @throws UsageError if the text is not a valid limit; the hint gives examples */
 export function parseLimit(text: string): UserLimit {
-  const [, subject = '', kind = '', amount = '', names] =
-    /^(\S+) (outage|availability|loss) (\S+)(?: in ([^\s,]+(?:, ?[^\s,]+)*))?$/.exec(text.trim()) ?? [];
+  const [, subject = API_ACCESS_SUBJECT, kind = 'recovery', amount = '', names] =
+    /^(?:recovery|(\S+) (outage|availability|loss)) (\S+)(?: in ([^\s,]+(?:, ?[^\s,]+)*))?$/.exec(
+      text.trim(),
+    ) ?? [];
   const value = kind === 'availability' ? parsePercentAsShare(amount) : parseDurationMs(amount);
   const fits =
     kind === 'loss' ? subject === 'data' : subject !== BYSTANDERS_LIMIT_SUBJECT || kind === 'outage';
@@ -111,8 +114,8 @@ export function outageLimitMs(limits: readonly UserLimit[], series: NamedSeries)
 /** The checks of a watch that has limits. */
 export const WATCH_CHECKS: readonly string[] = ['enough-samples', 'limits-kept', 'outages-ended'];
 
-/** A watch has no scenarios, and only a drill may lose data. */
+/** A watch has no scenarios, and only a drill may lose data, or has a time to recover. */
 export function appliesToWatch(limit: string): boolean {
   const { scenarios, kind } = parseLimit(limit);
-  return scenarios === undefined && kind !== 'loss';
+  return scenarios === undefined && kind !== 'loss' && kind !== 'recovery';
 }

@@ -1,4 +1,4 @@
-// The schemas of result.json for outages, disruptions and clusters of outages (`stretches`).
+// The schemas of result.json for outages, and for what else was wrong with the API.
 import { z } from 'zod';
 import type { FailureKind } from '../record/events.ts';
 import { runTimestampSchema, durationMsSchema } from '../util/schema.ts';
@@ -21,15 +21,14 @@ export const outageResultSchema = z
     endMs: runTimestampSchema
       .optional()
       .describe('first good sample afterwards; absent when it did not recover'),
-    lowerMs: durationMsSchema.describe(
-      'lower bound of the outage: from the first failed sample to the last, minus the time of isolated successes in between',
-    ),
+    lowerMs: durationMsSchema.describe('lower bound of the outage: from the first failed sample to the last'),
     upperMs: durationMsSchema
       .optional()
       .describe(
         'upper bound of the outage: from the last good sample before it to the first after it; absent if either is missing',
       ),
     failures: z.int().positive().describe('number of failed samples'),
+    samples: z.int().positive().describe('number of samples from the first failed one to the last'),
     cause: z.string().optional().describe('kinds of failure with their counts'),
     reason: z.string().optional().describe('the most frequent failure in words, with its status and message'),
     failureKind: failureKind.optional().describe('the kind of the most frequent failure'),
@@ -38,26 +37,6 @@ export const outageResultSchema = z
       .optional()
       .describe('HTTP status of the most frequent failure; absent without a response'),
     failureKinds: z.array(failureKind).readonly().optional().describe('all kinds of failure that occurred'),
-  })
-  .readonly();
-
-const disruptionSchema = outageResultSchema
-  .unwrap()
-  .extend({
-    lowerMs: durationMsSchema.describe('lower bound of its length: from the first failed sample to the last'),
-    samples: z.int().positive().describe('number of samples from the first failed one to the last'),
-  })
-  .readonly();
-
-export type DisruptionResult = z.infer<typeof disruptionSchema>;
-
-export const outageClusterSchema = outageResultSchema
-  .unwrap()
-  .pick({ probe: true, startMs: true, endMs: true })
-  .extend({
-    lengthMs: durationMsSchema.describe('from the first failed sample to the last'),
-    samples: z.int().nonnegative().describe('number of samples during the stretch'),
-    failures: z.int().nonnegative().describe('number of failed samples during the stretch'),
   })
   .readonly();
 
@@ -75,24 +54,15 @@ const apiDegradationSchema = z
   .readonly();
 
 export const outageResultFields = {
-  outages: z.array(outageResultSchema).readonly(),
-  disruptions: z
-    .array(disruptionSchema)
+  outages: z
+    .array(outageResultSchema)
     .readonly()
-    .optional()
-    .describe(
-      'times in which all requests of a probe failed, or a share of them; your limits, the table and the trend use these',
-    ),
+    .describe('times in which all requests of a probe failed, or a share of them; limits judge these'),
   conditions: z
     .array(apiDegradationSchema)
     .readonly()
     .optional()
     .describe('what was wrong with the API without being an outage'),
-  stretches: z
-    .array(outageClusterSchema)
-    .readonly()
-    .optional()
-    .describe('times with several outages of a probe, less than a second apart; absent without any'),
 };
 
 export type ApiDegradation = z.infer<typeof apiDegradationSchema>;

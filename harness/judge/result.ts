@@ -1,4 +1,4 @@
-// The schema of result.json, version 1 (docs/result.md). Scripts rely on it, so only compatible extensions are allowed.
+// The schema of result.json, version 2 (docs/result.md). Scripts rely on it, so only compatible extensions are allowed.
 // docs/result.schema.json is generated from this file.
 import { z } from 'zod';
 import {
@@ -16,16 +16,11 @@ import { watchResultFields } from './cluster-changes-schema.ts';
 import { designChangeResultSchema } from './design-change-schema.ts';
 import { drillSchema } from './drill/schema.ts';
 import { healthCheckResultFields } from './health-check-schema.ts';
-import { failureResultsSchema, impactSchema } from './impact/schema.ts';
+import { impactSchema } from './impact/schema.ts';
 import { loadResultSchema } from './load-schema.ts';
 import { noiseSummarySchema } from './measurement/schema.ts';
 import { maintenanceAdviceListSchema } from './order-schema.ts';
-import {
-  outageResultFields,
-  type outageResultSchema,
-  samplingPaceSchema,
-  type outageClusterSchema,
-} from './outage-schema.ts';
+import { outageResultFields, type outageResultSchema, samplingPaceSchema } from './outage-schema.ts';
 import { probeResultSchema, type probeWindowSchema } from './probe-schema.ts';
 import { promiseResultFields } from './promises/schema.ts';
 import { timerResultSchema } from './run-timers.ts';
@@ -35,7 +30,7 @@ import { reasonSchema, violationResultFields } from './violations/schema.ts';
 import { type vipMoveSchema, vipResultSchema } from './vip-schema.ts';
 import { writesSchema } from './writes-schema.ts';
 
-export const RESULT_SCHEMA_VERSION = 1;
+export const RESULT_SCHEMA_VERSION = 2;
 /** Raise this when the same journal gets another verdict or other figures, so that the gate does not take that for a regression. */
 export const RULES_VERSION = 2;
 
@@ -97,14 +92,11 @@ const failoverStepSchema = readonlyObject({
   moment: momentSchema.optional().describe('when it happened; absent when it was not observed'),
   sincePrevious: boundsSchema.optional(),
   sinceFault: boundsSchema.optional(),
-  allowedMs: durationMsSchema.optional().describe('time allowed since the previous step'),
-  overran: z.boolean(),
   detail: z.string(),
 });
 
 const decompositionSchema = readonlyObject({
   terms: readonlyArray(failoverStepSchema),
-  overrun: z.string().optional().describe('the term that exceeded its promise by the most'),
 }).describe('one failover step by step, from the fault to the last rescheduled pod');
 
 const scenarioResultSchema = readonlyObject({
@@ -162,7 +154,6 @@ const scenarioResultSchema = readonlyObject({
     .optional()
     .describe('how faults differed from the scenario: they began late, or were gentler than real ones'),
   impact: impactSchema,
-  failures: failureResultsSchema,
   findings: readonlyArray(z.string()),
 });
 
@@ -254,7 +245,6 @@ export type TimeBounds = z.infer<typeof momentSchema>;
 export type FaultResult = z.infer<typeof faultResultSchema>;
 export type ProbeResult = z.infer<typeof probeResultSchema>;
 export type OutageResult = z.infer<typeof outageResultSchema>;
-export type OutageClusterResult = z.infer<typeof outageClusterSchema>;
 export type ProbeWindow = z.infer<typeof probeWindowSchema>;
 export type FailoverDecomposition = z.infer<typeof decompositionSchema>;
 export type WritesResult = z.infer<typeof writesSchema>;
@@ -273,4 +263,12 @@ export function exitCodeOf({
 /** Whether a scenario counts towards the verdict of its run. */
 export function countsTowardsVerdict(scenario: Pick<ScenarioResult, 'superseded' | 'unavailable'>): boolean {
   return scenario.superseded !== true && scenario.unavailable === undefined;
+}
+
+/** Returns a name that is unique within the run, such as "drop-vrrp-only (2), attempt 2". */
+export function scenarioDisplayName(
+  scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>,
+): string {
+  const { name, iteration, attempt = 1 } = scenario;
+  return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
 }

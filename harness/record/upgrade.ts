@@ -1,5 +1,6 @@
 // Converts what earlier versions of holdfast stored (cluster records, journals and results) to the current format when it is read. No other
 // file has to know the old formats.
+import { z } from 'zod';
 import { CONTROL_PLANE_PODS_KEY, controlPlanePodsByReadiness } from '../domain/control-plane-pods.ts';
 import {
   type ClusterDescription,
@@ -343,13 +344,22 @@ const LEGACY_PROBE_CAPABILITIES = [
   [/^(logapi|service-from)-/, { capability: 'service' }],
 ] as const;
 
-interface StoredResult {
-  readonly scenarios: readonly {
-    readonly probes: readonly { readonly name: string; readonly capability?: string | undefined }[];
-  }[];
-}
+/** What the upgrade reads of a result of version 1. The schema of today checks the rest, and drops the keys that it no longer has. */
+const resultVersion1Schema = z.looseObject({
+  schemaVersion: z.literal(1),
+  scenarios: z.array(
+    z.looseObject({
+      probes: z.array(z.looseObject({ name: z.string(), capability: z.string().optional() })),
+      outages: z.array(z.looseObject({ failures: z.number() })),
+      disruptions: z.array(z.unknown()).optional(),
+    }),
+  ),
+});
 
-export function upgradeStoredResult<Result extends StoredResult>(result: Result): Result {
+/** Returns anything other than a result of version 1 as it is. */
+export function upgradeStoredResult(stored: unknown): unknown {
+  const { data: result } = resultVersion1Schema.safeParse(stored);
+  if (!result) return stored;
   const scenarios = result.scenarios.map((one) => ({
     ...one,
     probes: one.probes.map((probe) =>
@@ -357,6 +367,8 @@ export function upgradeStoredResult<Result extends StoredResult>(result: Result)
         ? probe
         : { ...probe, ...LEGACY_PROBE_CAPABILITIES.find(([name]) => name.test(probe.name))?.[1] },
     ),
+    // The oldest results list only the times in which every request failed.
+    outages: one.disruptions ?? one.outages.map((outage) => ({ ...outage, samples: outage.failures })),
   }));
-  return { ...result, scenarios };
+  return { ...result, schemaVersion: 2, scenarios };
 }

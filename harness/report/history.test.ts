@@ -28,7 +28,7 @@ describe('readRunHistory', () => {
     write(reports, '20260201-020000-0001', result);
     write(reports, '20260203-020000-0003', undefined);
     write(reports, '20260204-020000-0004', result.slice(0, 100));
-    write(reports, '20260205-020000-0005', '{"schemaVersion": 1}');
+    write(reports, '20260205-020000-0005', '{"schemaVersion": 2}');
     write(reports, 'something else', result);
     const { results, unreadable } = readRunHistory(reports);
     expect(results).toHaveLength(2);
@@ -47,7 +47,7 @@ describe('readRunHistory', () => {
       ...scenario,
       probes: scenario.probes.map(({ name, samples, failures }) => ({ name, samples, failures })),
     }));
-    write(reports, '20260201-020000-0001', JSON.stringify({ ...result, scenarios }));
+    write(reports, '20260201-020000-0001', JSON.stringify({ ...result, schemaVersion: 1, scenarios }));
     const [read] = readRunHistory(reports).results;
     const expected = toTrendRun(result);
     expect(read && toTrendRun(read)).toEqual({

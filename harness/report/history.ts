@@ -46,8 +46,8 @@ export function readRunHistory(reports: string, read: typeof readResult = readRe
 export function readResult(path: string): RunResultFile | { readonly missing: string } {
   if (!existsSync(path)) return { missing: `${path} does not exist` };
   try {
-    const parsed = runResultSchema.safeParse(JSON.parse(readFileSync(path, 'utf8')));
-    if (parsed.success) return upgradeStoredResult(parsed.data);
+    const parsed = runResultSchema.safeParse(upgradeStoredResult(JSON.parse(readFileSync(path, 'utf8'))));
+    if (parsed.success) return parsed.data;
     const [issue] = parsed.error.issues;
     return {
       missing: `${path} is not a valid result: ${issue?.path.join('.') ?? ''}: ${issue?.message ?? ''}`,

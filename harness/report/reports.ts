@@ -1,5 +1,5 @@
 // Builds the reports of a run from its journal. For each scenario, only the data that reports show stays in memory.
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { createSettingsReplacer, type LaterSettings } from '../judge/later-settings.ts';
@@ -218,7 +218,7 @@ export function writeReports(
   const complete = { ...report, scenarios };
   for (const { name, file, render } of reporters) {
     try {
-      for (const [path, text] of Object.entries(render(complete, assets, readdirSync(folder)))) {
+      for (const [path, text] of Object.entries(render(complete, assets, linkableFiles(folder)))) {
         replaceFile(join(folder, path), stripControlCharacters(text));
         paths.push(join(folder, path));
       }
@@ -228,4 +228,13 @@ export function writeReports(
     }
   }
   return { paths, errors };
+}
+
+/** The paths are relative to the folder of the run. `holdfast serve` lists no folders, so a page links to each file. */
+function linkableFiles(folder: string): string[] {
+  const index = '../index.html';
+  return [
+    ...readdirSync(folder, { recursive: true, encoding: 'utf8' }),
+    ...(existsSync(join(folder, index)) ? [index] : []),
+  ];
 }

@@ -55,7 +55,7 @@ export async function serveReports(reports: string, port: number): Promise<Runni
     });
   };
   return serveFolder(reports, port, ({ url }, response) => {
-    if (url !== '/' && url !== '/index.html') return false;
+    if (!['/', '/index.html'].includes(url?.split('?')[0] ?? '')) return false;
     index().then(
       (page) => sendPage(response, page),
       (thrown: unknown) => response.writeHead(500).end(explainError(asError(thrown))),

@@ -70,7 +70,7 @@ test('every report names the file of a finding, its remedy, and the changed file
   const report = { ...reportWith({ findings: [FINDING] }), changedFiles };
   expect(runResultSchema.safeParse(report.result).error).toBeUndefined();
   expect(renderTerminal(report, { isBrief: true })).toContain(
-    'FAIL Your cluster survived losing the active node, but your files have a defect.',
+    'FAIL Your cluster came through losing the active node, but your files have a defect.',
   );
   for (const text of [
     renderTerminal(report, { isBrief: true }),

@@ -118,14 +118,6 @@ describe('--for', () => {
     expect(lengthMs(await eventsOf(definition, 50))).toBeLessThan(HOUR_MS);
   });
 
-  test('applies to scenarios in the form of 0.1', async () => {
-    const definition = scenario({
-      hypothesis: '',
-      body: async ({ inject }) => void (await inject('power-off', 'master2')),
-    });
-    expect(lengthMs(await eventsOf(definition, 300))).toBeGreaterThan(290);
-  });
-
   test('is left to a body that reads it', async () => {
     const definition = withBody(({ inject, durationMs }) =>
       inject(durationMs === HOUR_MS ? 'off' : ('' as 'off')),

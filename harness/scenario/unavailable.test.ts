@@ -126,7 +126,6 @@ test('without keepalived, checks of the VIP holder are skipped and listed in the
   expect(scenario?.vip).toMatchObject({ moves: [], noHolderMs: 0, dualHolderMs: 0 });
   const back = scenario?.decomposition?.terms.find(({ name }) => name.startsWith('first new connection'));
   expect(back).toBeDefined();
-  expect(back).not.toHaveProperty('allowedMs');
 });
 
 test('without workers, all nodes are the masters, and a fault for a worker is unavailable', async () => {

@@ -214,10 +214,7 @@ export function playbookCommand(
     ...(own?.sources.filter((path) => tree.has(path)) ?? []),
   ];
   const encrypted = files.find((file) => tree.code(file).includes('$ANSIBLE_VAULT;'));
-  const [, configured] =
-    /^vault_password_file\s*[=:]\s*([^\s;]+)/m.exec(tree.code(join(folder, 'ansible.cfg'))) ?? [];
-  const password =
-    configured === undefined || configured.startsWith('~') ? configured : join(folder, configured);
+  const password = configuredPasswordFile(tree, folder);
   const needsPassword = encrypted !== undefined && password === undefined;
   const maker = findMachineMaker(
     tree,
@@ -259,4 +256,10 @@ export function playbookCommand(
       ...(!isOpen && others.length > 0 ? [`not run: ${others.join(', ')}`] : []),
     ],
   };
+}
+
+function configuredPasswordFile(tree: SourceTree, folder: string): string | undefined {
+  const [, path] =
+    /^vault_password_file\s*[=:]\s*([^\s;]+)/m.exec(tree.code(join(folder, 'ansible.cfg'))) ?? [];
+  return path === undefined || path.startsWith('~') ? path : join(folder, path);
 }

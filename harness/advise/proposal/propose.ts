@@ -231,6 +231,11 @@ function filesRunBy(tree: SourceTree, commands: readonly ProposedCommand[]): rea
   return [...files].filter((file) => !tree.entry(file).isIgnored);
 }
 
+function asAfterVagrant(command: ProposedCommand): ProposedCommand {
+  const comments = ['vagrant up creates no cluster, so add what you run afterwards', ...command.comments];
+  return command.run.includes(FILL_IN) ? { ...command, comments } : command;
+}
+
 function fromVagrantfile(
   tree: SourceTree,
   file: Vagrantfile,
@@ -284,14 +289,7 @@ function fromVagrantfile(
             ({ run }) => !inline.includes(run),
           )),
       ...own,
-      ...(rest?.commands ?? []).map((one) =>
-        one.run.includes(FILL_IN)
-          ? {
-              ...one,
-              comments: ['vagrant up creates no cluster, so add what you run afterwards', ...one.comments],
-            }
-          : one,
-      ),
+      ...(rest?.commands ?? []).map(asAfterVagrant),
     ],
     notes:
       notStarted.length > 0 ? [`Left out, because vagrant up does not start them: ${list(notStarted)}`] : [],

@@ -8,7 +8,7 @@ const { result } = reportOf(goodRun());
 const other: RunResultFile = {
   ...result,
   run: { ...result.run, id: '20260201-020000-0001', topology: 'three-etcd' },
-  scenarios: result.scenarios.map((scenario) => ({ ...scenario, verdict: 'fail', disruptions: [] })),
+  scenarios: result.scenarios.map((scenario) => ({ ...scenario, verdict: 'fail', outages: [] })),
 };
 
 describe('runs side by side', () => {

@@ -100,11 +100,10 @@ describe('changes between two results', () => {
     expect(differencesBetween(longerBy(0.01), good)).toEqual([]);
   });
 
-  it('changes of VIP holder, availability and overrun term are listed', () => {
+  it('changes of VIP holder and availability are listed', () => {
     const before = withScenario({
       vip: { moves: [], noHolderMs: 0, dualHolderMs: 5 },
       probes: scenario?.probes.map((probe) => ({ ...probe, available: { lower: 0.5, upper: 0.6 } })) ?? [],
-      decomposition: { terms: [], overrun: 'gratuitous ARP on the wire' },
     });
     const changed = differencesBetween(before, good).map(({ what }) => what);
     expect(changed).toEqual(
@@ -113,7 +112,6 @@ describe('changes between two results', () => {
         'VIP without holder',
         'VIP with two holders',
         'availability of api-vip-new',
-        'term over its promise',
       ]),
     );
   });

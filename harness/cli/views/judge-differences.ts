@@ -117,20 +117,10 @@ function comparableCheckValue({
 }
 
 /** Returns the values that the judge derives from the measurements: the failover limit, expectations, and the count of writes. */
-function comparableDerivedValues({
-  budget,
-  decomposition,
-  expectations = [],
-  writes,
-}: ScenarioResult): ComparableValue[] {
-  const overrun = decomposition?.overrun;
-  const term = decomposition?.terms.findIndex(({ name }) => name === overrun);
+function comparableDerivedValues({ budget, expectations = [], writes }: ScenarioResult): ComparableValue[] {
   const lost = writes ? [...writes.lost, ...writes.duplicated, ...writes.reordered].length : 0;
   return [
     ...(budget ? [comparableValue('failover promise', formatMs(budget.totalMs))] : []),
-    ...(decomposition
-      ? [comparableValue('term over its promise', overrun ?? 'none', overrun && `term ${String(term)}`)]
-      : []),
     ...expectations.map(({ capability, expected }) =>
       comparableValue(`expectation for ${capability}`, expected),
     ),

@@ -15,7 +15,6 @@ import { judgedPromises } from '../promises/judged.ts';
 import type { ScenarioPhase } from '../promises/phases.ts';
 import { steadyAfterMs } from '../promises/recovery-deadline.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
-import { disruptionsOfResult } from '../results/outage-results.ts';
 import {
   eventsOfType,
   type InjectedFault,
@@ -180,7 +179,7 @@ export function apiClientSamples(record: ScenarioRecord): readonly Sample[] {
 /** Returns the outages of the probe that represents API clients. */
 export function apiClientOutages(result: ScenarioResult): readonly OutageResult[] {
   const client = result.probes.find(isApiClientSeries);
-  return disruptionsOfResult(result).filter(({ probe }) => probe === client?.name);
+  return result.outages.filter(({ probe }) => probe === client?.name);
 }
 
 /** Returns the outages that break one of the user's limits, whether or not the design allows them. */
@@ -189,9 +188,7 @@ export function outagesOverUserLimit(
   capabilities: ReadonlySet<ProbedCapability | undefined> = CAPABILITIES_THROUGH_VIP,
 ): readonly OutageResult[] {
   const names = result.probes.flatMap(({ name, capability }) => (capabilities.has(capability) ? name : []));
-  return disruptionsOfResult(result).filter(
-    (one) => names.includes(one.probe) && mayHaveBrokenLimit(one, result),
-  );
+  return result.outages.filter((one) => names.includes(one.probe) && mayHaveBrokenLimit(one, result));
 }
 
 export function outageSpan({ startMs, endMs = Infinity }: OutageResult): Span {

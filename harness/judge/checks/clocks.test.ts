@@ -63,7 +63,6 @@ describe('a clock uncertainty of 20 ms', () => {
     ];
     expect(widened.get(entry ?? '')).toEqual(exact.get(entry ?? ''));
     expect(widened.get(arp ?? '')).not.toEqual(exact.get(arp ?? ''));
-    expect(decomposeFailover(uncertain)?.overrun).toBe(decomposeFailover(good)?.overrun);
   });
 });
 

@@ -14,6 +14,8 @@ import {
 import { withoutSeriesFromHosts } from '../application.ts';
 import { bystandersOf, bystanderText } from '../bystanders/bystanders.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
+import { recoveryOf } from '../drill/drill.ts';
+import { drillPlanOf } from '../drill/view.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { limitAppliesTo, type UserLimit } from '../limits.ts';
 import { overloadPeriods, inconclusiveIfOverloaded, overloadRemark } from '../measurement/machine.ts';
@@ -38,8 +40,10 @@ export const limitsKept = {
   limit: 'the limits that you set',
   judgesSamples: true,
   judge(record) {
-    // The check of the writes applies a limit on the loss of data.
-    const limits = limitsInForce(record).filter(({ kind }) => kind !== 'loss');
+    // The check of the writes applies a limit on the loss of data, and only a drill has a time to recover.
+    const limits = limitsInForce(record).filter(
+      ({ kind }) => kind !== 'loss' && (kind !== 'recovery' || drillPlanOf(record)),
+    );
     if (limits.length === 0 && record.started.limits?.length) return undefined;
     const judged = limits
       .flatMap((limit) => judgementOfWorst(judgeLimit(limit, record)) ?? [])
@@ -61,6 +65,7 @@ type LimitVerdict = Omit<RequirementVerdict, 'subject'>;
 
 function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly RequirementVerdict[] {
   const { subject, kind, value } = limit;
+  if (kind === 'recovery') return [{ ...judgeRecovery(value, record), subject: 'api' }];
   if (subject === BYSTANDERS_LIMIT_SUBJECT) return [{ ...judgeBystanders(value, record), subject }];
   const all = probeSeriesOf(record).filter(
     ({ definition, samples }) => limitAppliesTo(subject, definition) && samples.length > 0,
@@ -88,6 +93,23 @@ function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly Requirem
       return judged.map((one) => ({ ...one, probe, subject: SUBJECT_BY_CAPABILITY[capability] }));
     })
     .concat(unchecked);
+}
+
+function judgeRecovery(limitMs: number, record: ScenarioRecord): LimitVerdict {
+  const recovery = recoveryOf(record);
+  if (!recovery) return { verdict: 'invalid', explanation: 'The time to recover was not measured.' };
+  const { lowerMs, upperMs } = recovery;
+  const decimals = decimalsToTellFromLimit(limitMs, lowerMs, upperMs);
+  const [took, limit] = [
+    formatVerdictTimeRange(lowerMs, upperMs, decimals),
+    formatVerdictTime(limitMs, decimals),
+  ];
+  return {
+    verdict: judgeAgainstLimit(recovery, limitMs),
+    measured: { of: 'fault', lowerMs, upperMs, limitMs },
+    summary: `the time to recover was ${took}, limit ${limit}`,
+    explanation: `The time to recover was ${took}; the limit is ${limit}.`,
+  };
 }
 
 /** Judges the bystanders by an outage limit. A limit of 0 allows no bystander at all, however quickly it recovers. */

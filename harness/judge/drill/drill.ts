@@ -2,6 +2,7 @@
 import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../impact/client-impact.ts';
+import { limitsInForce } from '../limits-in-force.ts';
 import { injectedFaults, probeSeriesOf } from '../scenario-view.ts';
 import { dataLossOf } from './data-loss.ts';
 import type { DrillResult, WholePart } from './schema.ts';
@@ -35,7 +36,7 @@ export function wholePartsOfRecord(record: ScenarioRecord): readonly WholePart[]
 }
 
 /** The recovery ends with the last outage that clients notice, because a later step of a runbook can take the API away again. */
-function recoveryOf(record: ScenarioRecord): DrillResult['recovery'] {
+export function recoveryOf(record: ScenarioRecord): DrillResult['recovery'] {
   const fault = injectedFaults(record)[0]?.injected;
   const series = probeSeriesOf(record).filter(
     ({ definition, samples }) => API_ACCESS_CAPABILITIES.has(definition.capability) && samples.length > 0,
@@ -47,7 +48,9 @@ function recoveryOf(record: ScenarioRecord): DrillResult['recovery'] {
       ({ lowerMs, lastFailedMs }) => lowerMs >= MIN_NOTICEABLE_OUTAGE_MS && lastFailedMs > fault.fromMs,
     );
   const upperMs = Math.max(0, ...outages.map(({ endMs = Infinity }) => endMs - fault.fromMs));
+  const limitsMs = limitsInForce(record).flatMap(({ kind, value }) => (kind === 'recovery' ? value : []));
   return {
+    ...(limitsMs.length > 0 && { limitMs: Math.min(...limitsMs) }),
     lowerMs: Math.max(0, ...outages.map(({ lastFailedMs }) => lastFailedMs - fault.toMs)),
     upperMs: Number.isFinite(upperMs) ? upperMs : undefined,
   };

@@ -6,6 +6,7 @@ import { durationMsSchema, readonlyArray, readonlyObject, runTimestampSchema } f
 const recoverySchema = readonlyObject({
   lowerMs: durationMsSchema.describe('0 if clients were served throughout'),
   upperMs: durationMsSchema.optional().describe('absent if clients were not served again'),
+  limitMs: durationMsSchema.optional().describe('the limit "recovery"; absent without one'),
 });
 
 const dataLossSchema = readonlyObject({

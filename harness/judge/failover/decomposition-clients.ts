@@ -1,9 +1,8 @@
 // Computes the failover steps that clients notice: the recovery of new connections, reused connections and writes.
-import { hasVrrp } from '../../domain/facts.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import { formatVerdictTimeRange } from '../../util/text.ts';
-import { probeDetectionMs, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
+import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
 import { longestOutageOf, type Outage } from '../timelines/series.ts';
 import { unobservedStep, sourceClockOf, type FailoverStep } from './decomposition-term.ts';
 import type { FailoverContext } from './decomposition-view.ts';
@@ -43,12 +42,10 @@ function clientRecoveryStep(
 ): FailoverStep {
   if (!series) return unobservedStep(name, 'no series asked for it');
   const { definition } = series;
-  // The limit counts from the move of the VIP, which is only known for keepalived.
-  const allowedMs = hasVrrp(view.record.run.topology) ? probeDetectionMs(definition) : undefined;
   const outage = outageOfFailover(view, series);
   if (!outage) {
     const why = series.samples.length === 0 ? 'has no samples' : 'saw no outage';
-    return unobservedStep(name, `${definition.name} ${why}`, allowedMs);
+    return unobservedStep(name, `${definition.name} ${why}`);
   }
   // If the outage is followed by repeated failures, clients count as served only after the last failure.
   const stretch = series.stretches.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
@@ -61,7 +58,7 @@ function clientRecoveryStep(
   const lasted = `${definition.name} was down ${times}for ${formatVerdictTimeRange(lowerMs, upperMs)}`;
   const stamped = sourceClockOf(view.observer, outage);
   const detail = endMs === undefined ? `${lasted} and not back at the end of the record` : lasted;
-  return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail, allowedMs };
+  return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail };
 }
 
 /** Returns the first outage that overlaps the time from the injection to the healing of the fault. */

@@ -10,7 +10,7 @@ const NOT_READY = `node ${LOST} NotReady`;
 
 describe('a failed node with workload', () => {
   test('becomes NotReady and has its pods rescheduled in time', () => {
-    const { terms, overrun } = decomposed(nodeLost({ notReadyS: 43, movedS: 62, endS: 400 }));
+    const { terms } = decomposed(nodeLost({ notReadyS: 43, movedS: 62, endS: 400 }));
     expect(termNamed(terms, NOT_READY)).toMatchObject({
       moment: { fromMs: faultToMs + 43_000, toMs: faultToMs + 43_000 },
       detail: 'Ready is Unknown (NodeStatusUnknown)',
@@ -20,18 +20,10 @@ describe('a failed node with workload', () => {
       sincePrevious: { lowerMs: 19_000, upperMs: 19_000 },
       detail: '3 pods ready elsewhere',
     });
-    expect(overrun).toBeUndefined();
   });
 
-  test('is reported as the overrun if it becomes NotReady too late', () => {
-    expect(decomposed(nodeLost({ notReadyS: 60, movedS: 72, endS: 400 })).overrun).toBe(NOT_READY);
-  });
-
-  test('has an overrun if its pods are rescheduled too late or never', () => {
-    const late = decomposed(nodeLost({ notReadyS: 43, movedS: 380, endS: 400 }));
-    expect(late.overrun).toBe('pods rescheduled');
+  test('may never have its pods rescheduled', () => {
     const never = decomposed(nodeLost({ notReadyS: 43, endS: 400 }));
-    expect(never.overrun).toBe('pods rescheduled');
     expect(termNamed(never.terms, 'pods rescheduled')).toMatchObject({
       moment: { fromMs: faultToMs + 400_000 },
       detail: '3 pods not ready elsewhere',
@@ -39,24 +31,20 @@ describe('a failed node with workload', () => {
     expect(termNamed(never.terms, 'pods rescheduled')?.moment).not.toHaveProperty('toMs');
   });
 
-  test('is reported as the overrun if it never becomes NotReady, without judging its pods', () => {
-    const { terms, overrun } = decomposed(nodeLost({ endS: 400 }));
-    expect(overrun).toBe(NOT_READY);
+  test('may never become NotReady', () => {
+    const { terms } = decomposed(nodeLost({ endS: 400 }));
     expect(termNamed(terms, NOT_READY)?.detail).toBe('it stayed Ready');
-    expect(termNamed(terms, 'pods rescheduled')?.overran).toBe(false);
   });
 
   test('keeps its pods if the fault is short, and the reason is given', () => {
-    const { terms, overrun } = decomposed(nodeLost({ notReadyS: 43, endS: 48 }));
+    const { terms } = decomposed(nodeLost({ notReadyS: 43, endS: 48 }));
     expect(termNamed(terms, 'pods rescheduled')).toEqual({
       name: 'pods rescheduled',
-      overran: false,
       detail: 'not seen: the fault stood for 48.0 s, and pods are moved 10.0 s after NotReady',
     });
-    expect(overrun).toBeUndefined();
   });
 
-  test('is not judged when the cluster was not watched to the end', () => {
+  test('is not seen when the cluster was not watched to the end', () => {
     const closed: JournalEvent = {
       type: 'cluster.watch',
       atMs: faultToMs + 20_000,
@@ -69,9 +57,8 @@ describe('a failed node with workload', () => {
       0,
       closed,
     );
-    const { terms, overrun } = decomposed(events);
+    const { terms } = decomposed(events);
     expect(termNamed(terms, NOT_READY)?.detail).toBe('not seen: the cluster was not watched');
-    expect(overrun).toBeUndefined();
   });
 });
 

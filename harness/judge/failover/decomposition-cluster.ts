@@ -3,24 +3,15 @@ import { kubernetesNodeHosts, hostsWithRole, type ProcessName } from '../../doma
 import { nodeGraceMs } from '../../domain/facts.ts';
 import type { LeaderLeaseEvent, PodStateEvent } from '../../record/events.ts';
 import { pluralize, formatDuration } from '../../util/text.ts';
-import {
-  leaderElectionTimes,
-  NODE_MONITOR_PERIOD_MS,
-  POD_START_MS,
-  LOGAPI_TOLERATION_MS,
-} from '../../model/timers.ts';
+import { NODE_MONITOR_PERIOD_MS, POD_START_MS, LOGAPI_TOLERATION_MS } from '../../model/timers.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { sortedByTime } from '../timelines/series.ts';
 import { unobservedStep, observedStep, sourceClockOf, type FailoverStep } from './decomposition-term.ts';
 import { momentOfWatchedChange, type FailoverContext, isClusterWatched } from './decomposition-view.ts';
 
-/** @param clientsBackMs when writes succeeded again, if observed */
-export function clusterFailoverSteps(
-  view: FailoverContext,
-  clientsBackMs: number | undefined,
-): FailoverStep[] {
-  const controller = newLeaderSteps(view, 'controller leader', 'kube-controller-manager', clientsBackMs);
-  const scheduler = newLeaderSteps(view, 'scheduler leader', 'kube-scheduler', clientsBackMs);
+export function clusterFailoverSteps(view: FailoverContext): FailoverStep[] {
+  const controller = newLeaderSteps(view, 'controller leader', 'kube-controller-manager');
+  const scheduler = newLeaderSteps(view, 'scheduler leader', 'kube-scheduler');
   const controllerMs = controller[0]?.moment?.toMs;
   const members = new Set(kubernetesNodeHosts(view.record.run.topology).map(({ name }) => name));
   const nodes = view.lostHosts
@@ -33,12 +24,7 @@ export function clusterFailoverSteps(
  * Returns the step in which a lease has a working leader again. A leader that the fault did not hit is included only if the VIP moves: it
  * may have to reconnect, or lose its lease if it used the lost apiserver.
  */
-function newLeaderSteps(
-  view: FailoverContext,
-  name: string,
-  lease: ProcessName,
-  clientsBackMs: number | undefined,
-): FailoverStep[] {
+function newLeaderSteps(view: FailoverContext, name: string, lease: ProcessName): FailoverStep[] {
   const { injection, damage, lostHosts, healedMs = Infinity } = view;
   const renewals = sortedByTime(eventsOfType(view.record.events, 'lease')).filter(
     (seen) => seen.lease === lease,
@@ -52,20 +38,16 @@ function newLeaderSteps(
     seen.holder !== undefined &&
     (!isLost || seen.holder !== holder || seen.transitions > before.transitions || seen.atMs >= healedMs);
   const after = renewals.find((seen) => seen.atMs > injection.toMs && leads(seen));
-  // A candidate notices an expired lease at its next retry, if the API is available.
-  const { takeoverMs, lookMs } = leaderElectionTimes(view.record.run.topology);
-  const isDue = isLost && takeoverMs < Infinity;
-  const dueMs = isDue ? Math.max(injection.toMs + takeoverMs, (clientsBackMs ?? 0) + 2 * lookMs) : undefined;
   if (after) {
     const earlier = renewals.filter(({ atMs }) => atMs < after.atMs);
     const isNew = isLost || after.holder !== holder;
     const how = isNew ? `${after.holder} after ${holder}` : `${holder}, untouched by the fault, renewed`;
     const stamped = sourceClockOf(view.observer, after);
-    return [{ name, moment: momentOfWatchedChange(view, after.atMs, earlier), stamped, detail: how, dueMs }];
+    return [{ name, moment: momentOfWatchedChange(view, after.atMs, earlier), stamped, detail: how }];
   }
   if (!isClusterWatched(view, view.endMs))
     return [unobservedStep(name, 'the cluster was not watched to the end')];
-  return [{ name, moment: { fromMs: view.endMs }, detail: `no leader after ${holder}`, dueMs }];
+  return [{ name, moment: { fromMs: view.endMs }, detail: `no leader after ${holder}` }];
 }
 
 function nodeNotReadyStep(
@@ -87,7 +69,7 @@ function nodeNotReadyStep(
     const earlier = conditions.filter(({ atMs }) => atMs < changed.atMs);
     const detail = `Ready is ${changed.ready}${changed.reason === undefined ? '' : ` (${changed.reason})`}`;
     const stamped = sourceClockOf(view.observer, changed);
-    return { name, moment: momentOfWatchedChange(view, changed.atMs, earlier), stamped, detail, dueMs };
+    return { name, moment: momentOfWatchedChange(view, changed.atMs, earlier), stamped, detail };
   }
   if (conditions.length === 0) return unobservedStep(name, 'the node was not watched');
   if (untilMs < dueMs) {
@@ -95,7 +77,7 @@ function nodeNotReadyStep(
     return unobservedStep(name, `${stood}, and a node is given ${formatDuration(graceMs)}`);
   }
   if (!isClusterWatched(view, untilMs)) return unobservedStep(name, 'the cluster was not watched');
-  return { name, moment: { fromMs: untilMs }, detail: 'it stayed Ready', dueMs };
+  return { name, moment: { fromMs: untilMs }, detail: 'it stayed Ready' };
 }
 
 /** Returns the step in which the pods of the lost hosts are ready elsewhere. Empty if no lost host had pods that can be rescheduled. */
@@ -125,7 +107,7 @@ function podsRescheduledSteps(view: FailoverContext, nodes: readonly FailoverSte
     affected.reduce((sum, { hosts }) => sum + hosts.filter((host) => lostNodes.includes(host)).length, 0),
     'pod',
   );
-  if (moved) return [observedStep(name, moved, view.observer, { detail: `${what} ready elsewhere`, dueMs })];
+  if (moved) return [observedStep(name, moved, view.observer, { detail: `${what} ready elsewhere` })];
   if (untilMs < dueMs) {
     const stood = `the fault stood for ${formatDuration(Math.max(0, untilMs - injection.toMs))}`;
     return [
@@ -136,7 +118,7 @@ function podsRescheduledSteps(view: FailoverContext, nodes: readonly FailoverSte
     ];
   }
   if (!isClusterWatched(view, untilMs)) return [unobservedStep(name, 'the cluster was not watched')];
-  return [{ name, moment: { fromMs: untilMs }, detail: `${what} not ready elsewhere`, dueMs }];
+  return [{ name, moment: { fromMs: untilMs }, detail: `${what} not ready elsewhere` }];
 }
 
 /**

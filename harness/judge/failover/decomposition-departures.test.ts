@@ -30,13 +30,12 @@ describe('the decomposition of a failover', () => {
         advert(releasedMs, HOLDER, 0),
       ],
     );
-    const { terms, overrun } = decomposed(events);
+    const { terms } = decomposed(events);
     expect(terms.slice(0, 3)).toMatchObject([
       { name: `priority-0 advert of ${HOLDER} seen`, detail: 'priority 0, 0–20 ms after the fault' },
       { name: `skew timer of ${SUCCESSOR} expired`, sincePrevious: { lowerMs: 627, upperMs: 627 } },
       { name: `address added on ${SUCCESSOR}`, moment: { fromMs: releasedMs + 629 } },
     ]);
-    expect(overrun).toBeUndefined();
     expect(decomposed(events.filter((event) => event.type !== 'vrrp.advert')).terms[0]?.detail).toBe(
       'not seen: no advert with priority 0 was captured',
     );
@@ -50,24 +49,13 @@ describe('the decomposition of a failover', () => {
       ...[1_000, 2_000].map((afterMs) => advert(lastAdvertMs + afterMs, HOLDER, 100)),
       ...[3_000, 4_000, 5_000].map((afterMs) => advert(lastAdvertMs + afterMs, HOLDER, 80)),
     ]);
-    const { terms, overrun } = decomposed(events);
+    const { terms } = decomposed(events);
     expect(terms[0]).toMatchObject({
       name: `last advert of ${HOLDER} seen`,
       moment: { fromMs: lastFullMs, toMs: lastFullMs },
       detail: 'priority 100, 1.8–1.9 s after the fault',
     });
-    expect(terms[2]).toMatchObject({ moment: { fromMs: takenOverMs + 2_000 }, overran: false });
-    expect(overrun).toBeUndefined();
-  });
-
-  test('attributes a late check result to the last advert', () => {
-    const events = withFaultEffect({ processesDown: [{ host: HOLDER, process: 'kube-apiserver' }] }, [
-      ...delayed(['vip.address', 'vrrp.advert', 'arp.gratuitous', 'arp.entry'], 6_000),
-      ...[1_000, 2_000, 3_000, 4_000, 5_000, 6_000].map((afterMs) =>
-        advert(lastAdvertMs + afterMs, HOLDER, 100),
-      ),
-    ]);
-    expect(decomposed(events).overrun).toBe(`last advert of ${HOLDER} seen`);
+    expect(terms[2]).toMatchObject({ moment: { fromMs: takenOverMs + 2_000 } });
   });
 
   test('after an isolation starts at the last advert that others may have received', () => {

@@ -28,13 +28,11 @@ export function failbackSteps(view: FailoverContext): FailoverStep[] {
   if (!budget || !hasLeft || isBack) return [];
 
   const ready = apiserverReadyStep(view, holder, healedMs);
-  const readyMs = ready?.moment?.toMs ?? healedMs;
-  const dueMs = readyMs + (ready?.stamped?.uncertaintyMs ?? 0) + budget.totalMs;
   const back = after.find(({ host, present, atMs }) => present && host === holder && atMs > healedMs);
   const name = `VIP back on ${holder}`;
   const given: FailoverStep = back
-    ? observedStep(name, back, holder, { detail: 'the kernel told', dueMs })
-    : { name, moment: { fromMs: endMs }, detail: 'not before the end of the record', dueMs };
+    ? observedStep(name, back, holder, { detail: 'the kernel told' })
+    : { name, moment: { fromMs: endMs }, detail: 'not before the end of the record' };
   return [...(ready ? [ready] : []), given];
 }
 

@@ -1,4 +1,4 @@
-// Interval arithmetic for the steps of a failover: when each step happened, and whether it exceeded its limit.
+// Interval arithmetic for the steps of a failover: when each step happened, and how long it took.
 import type { RunTimestamp } from '../../util/clock.ts';
 import type { FailoverDecomposition, TimeBounds } from '../result.ts';
 import type { DurationBounds } from '../verdict.ts';
@@ -14,12 +14,6 @@ export interface FailoverStep {
   readonly detail: string;
   /** Set for steps that clients notice. */
   readonly client?: true;
-  /** The time that the step may take after the previous step. */
-  readonly allowedMs?: number | undefined;
-  /** A deadline in run time, for a step whose limit does not depend on the previous step. */
-  readonly dueMs?: number | undefined;
-  /** For a first step that happens before the fault: how long before the fault it may be. */
-  readonly leadMs?: number | undefined;
 }
 
 interface SourceClock {
@@ -55,8 +49,8 @@ export function observedStep(
   return { name, moment: exactMoment(event.atMs), stamped: sourceClockOf(by, event), ...rest };
 }
 
-export function unobservedStep(name: string, why: string, allowedMs?: number): FailoverStep {
-  return { name, moment: undefined, detail: `not seen: ${why}`, allowedMs };
+export function unobservedStep(name: string, why: string): FailoverStep {
+  return { name, moment: undefined, detail: `not seen: ${why}` };
 }
 
 /** Returns the bounds of the time from one moment to a later moment. The bounds are never negative. */
@@ -66,51 +60,30 @@ export function durationBetween(from: TimeBounds, to: TimeBounds): DurationBound
 }
 
 /**
- * Measures each step from the last observed step before it. A step overruns if its lower bound exceeds its limit, and the result names the
- * largest overrun. A step that was not observed adds its limit to the next step. Steps after a step that never happened are not judged.
+ * Measures each step from the fault, and from the last observed step before it.
  * @param injection when the fault was injected
  */
 export function measureFailoverSteps(
-  terms: readonly FailoverStep[],
+  steps: readonly FailoverStep[],
   injection: TimeBounds,
 ): FailoverDecomposition {
-  const decomposed: FailoverStepResult[] = [];
   let previous: ObservedStepTime | undefined;
-  let skippedMs = 0;
-  let isStuck = false;
-  let worst = { excessMs: 0, name: undefined as string | undefined };
-  for (const term of terms) {
-    const { name, detail, stamped } = term;
-    const client = term.client && { client: term.client };
-    if (!term.moment) {
-      decomposed.push({ name, ...client, overran: false, detail });
-      skippedMs += term.allowedMs ?? 0;
-      continue;
-    }
-    const seen: ObservedStepTime = {
-      own: term.moment,
-      stamped,
-      moment: widenByUncertainty(term.moment, stamped?.uncertaintyMs),
-    };
-    const { moment } = seen;
-    const limit = isStuck ? undefined : stepLimitAndDuration(term, seen, previous, injection, skippedMs);
-    const excessMs = limit ? limit.tookMs - limit.allowedMs : 0;
-    if (excessMs > worst.excessMs) worst = { excessMs, name };
-    decomposed.push({
+  const terms = steps.map(({ name, client, moment: own, stamped, detail }): FailoverStepResult => {
+    if (!own) return { name, ...(client && { client }), detail };
+    const moment = widenByUncertainty(own, stamped?.uncertaintyMs);
+    const sincePrevious = previous && durationBetweenSteps(previous, { own, stamped, moment });
+    if (moment.toMs !== undefined) previous = { own, stamped, moment };
+    const sinceFault = durationBetween(injection, moment);
+    return {
       name,
-      ...client,
+      ...(client && { client }),
       moment,
-      ...(previous && { sincePrevious: durationBetweenSteps(previous, seen) }),
-      sinceFault: durationBetween(injection, moment),
-      ...(limit && { allowedMs: limit.allowedMs }),
-      overran: excessMs > 0,
+      ...(sincePrevious && { sincePrevious }),
+      sinceFault,
       detail,
-    });
-    skippedMs = 0;
-    if (moment.toMs === undefined) isStuck = true;
-    else previous = seen;
-  }
-  return { terms: decomposed, ...(worst.name !== undefined && { overrun: worst.name }) };
+    };
+  });
+  return { terms };
 }
 
 interface ObservedStepTime {
@@ -124,24 +97,4 @@ interface ObservedStepTime {
 function durationBetweenSteps(from: ObservedStepTime, to: ObservedStepTime): DurationBounds {
   const isOneClock = from.stamped !== undefined && from.stamped.by === to.stamped?.by;
   return isOneClock ? durationBetween(from.own, to.own) : durationBetween(from.moment, to.moment);
-}
-
-/** Returns the limit of a step and the lower bound of its duration, or undefined if the step has no limit. */
-function stepLimitAndDuration(
-  { allowedMs, dueMs, leadMs }: FailoverStep,
-  seen: ObservedStepTime,
-  previous: ObservedStepTime | undefined,
-  injection: TimeBounds,
-  skippedMs: number,
-): { readonly allowedMs: number; readonly tookMs: number } | undefined {
-  const { moment } = seen;
-  if (leadMs !== undefined) return { allowedMs: leadMs, tookMs: durationBetween(moment, injection).lowerMs };
-  const from = previous?.moment ?? injection;
-  if (dueMs !== undefined) {
-    const dueAfterMs = Math.max(0, dueMs - (from.toMs ?? from.fromMs));
-    return { allowedMs: dueAfterMs, tookMs: durationBetween(from, moment).lowerMs };
-  }
-  if (allowedMs === undefined) return undefined;
-  const sincePrevious = previous ? durationBetweenSteps(previous, seen) : durationBetween(injection, moment);
-  return { allowedMs: allowedMs + skippedMs, tookMs: sincePrevious.lowerMs };
 }

@@ -1,9 +1,9 @@
 // Computes the failover steps of the VIP, from the holder's last advert to the update of the observer's ARP entry.
-import { effectivePriority, TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
+import { effectivePriority } from '../../domain/vrrp.ts';
 import type { VrrpAdvert } from '../../record/events.ts';
 import type { RunTimestamp } from '../../util/clock.ts';
 import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
-import { type VrrpFailover, maxTakeoverTimerMs, firstHostsToTakeOver } from '../../model/vrrp-failover.ts';
+import { type VrrpFailover, firstHostsToTakeOver } from '../../model/vrrp-failover.ts';
 import type { TimeBounds } from '../result.ts';
 import { eventsOfType, vipHostsOf } from '../scenario-view.ts';
 import { sortedByTime } from '../timelines/series.ts';
@@ -19,9 +19,6 @@ import {
 } from './decomposition-term.ts';
 import { packetCaptureEnd, type FailoverContext } from './decomposition-view.ts';
 
-/** Linux does not replace an ARP entry that is younger than this (arp(7), locktime). */
-const ARP_LOCK_MS = 1_000;
-
 /** Hosts and the packet capture take their timestamps differently, so differences below this are ignored. */
 const TIMESTAMP_TOLERANCE_MS = 20;
 
@@ -35,14 +32,10 @@ export function vipFailoverSteps(view: FailoverContext): FailoverStep[] {
     ? widenByUncertainty(advertStep.moment, advertStep.stamped?.uncertaintyMs)
     : estimatedLastAdvert(view, departure);
   const timer = vrrpTimerStep(view, departure, taker, lastAdvertMoment);
-  const dueMs =
-    (lastAdvertMoment.toMs ?? lastAdvertMoment.fromMs) +
-    maxTakeoverTimerMs(departure) +
-    TAKEOVER_ALLOWANCE_MS;
   return [
     advertStep,
     timer,
-    addressAddedStep(view, departure, taker, dueMs),
+    addressAddedStep(view, departure, taker),
     gratuitousArpStep(view, taker),
     arpEntryStep(view, taker),
   ];
@@ -74,7 +67,7 @@ function lastAdvertStep(
   departure: VrrpFailover,
   takeover: RunTimestamp | undefined,
 ): FailoverStep {
-  const { kind, holder, taker, announced, noticeMs } = departure;
+  const { kind, holder, taker, announced } = departure;
   const name = announced ? `priority-0 advert of ${holder} seen` : `last advert of ${holder} seen`;
   const { injection } = view;
   const capture = packetCaptureEnd(view);
@@ -91,8 +84,7 @@ function lastAdvertStep(
       widenByUncertainty(exactMoment(finalAdvert.atMs), offMs),
     ).lowerMs;
     const detail = `priority 0, ${formatVerdictTimeRange(sinceMs, finalAdvert.atMs + offMs - injection.fromMs)} after the fault`;
-    const dueMs = injection.toMs + noticeMs + TAKEOVER_ALLOWANCE_MS;
-    return observedStep(name, finalAdvert, view.observer, { detail, dueMs });
+    return observedStep(name, finalAdvert, view.observer, { detail });
   }
   const isFull = ({ priority }: VrrpAdvert): boolean => priority >= effectivePriority(taker);
   const before = (limitMs: number): VrrpAdvert | undefined =>
@@ -102,17 +94,11 @@ function lastAdvertStep(
   if (!last) return unobservedStep(name, `no earlier advert of ${holder} was captured`);
   // An isolated holder keeps advertising; adverts sent during the injection may or may not have arrived.
   const first = kind === 'isolated' ? (before(injection.fromMs) ?? last) : last;
-  const intervalMs = 1000 * last.advertIntervalS;
   return {
     name,
     moment: { fromMs: first.atMs, toMs: last.atMs },
     stamped: sourceClockOf(view.observer, last),
     detail: `priority ${last.priority}, ${describeTimeFromFault(last.atMs, injection)}`,
-    // A healthy holder advertises every advert_int, so a longer silence means that it failed before the fault. A holder whose health check
-    // fails must lower its priority in time.
-    ...(kind === 'priority-drop'
-      ? { dueMs: injection.toMs + noticeMs + intervalMs }
-      : { leadMs: intervalMs + TAKEOVER_ALLOWANCE_MS }),
   };
 }
 
@@ -145,13 +131,11 @@ function vrrpTimerStep(
   const { announced, timerMs } = departure;
   const name = `${announced ? 'skew' : 'master-down'} timer of ${taker} expired`;
   const firstActivity = firstActivityAsMaster(view, taker);
-  const latestMs = maxTakeoverTimerMs(departure);
-  if (!firstActivity) return unobservedStep(name, `no activity of ${taker} after the fault`, latestMs);
+  if (!firstActivity) return unobservedStep(name, `no activity of ${taker} after the fault`);
   if (!firstHostsToTakeOver(departure).includes(taker)) {
     return unobservedStep(
       name,
       `by priority ${firstHostsToTakeOver(departure).join(' or ')} should take over`,
-      latestMs,
     );
   }
   const fromMs = lastAdvertMoment.fromMs + timerMs;
@@ -160,14 +144,13 @@ function vrrpTimerStep(
   const activityMs = activityMoment.toMs ?? firstActivity.atMs;
   if (activityMs < fromMs - TIMESTAMP_TOLERANCE_MS) {
     const detail = `expired ${formatVerdictTime(fromMs - activityMs)} earlier than the configured ${formatVerdictTime(timerMs)}`;
-    return { name, moment: activityMoment, detail, allowedMs: timerMs };
+    return { name, moment: activityMoment, detail };
   }
   const detail = `computed: ${formatVerdictTime(timerMs)} after the ${announced ? 'priority-0 advert' : 'last advert'}`;
   return {
     name,
     moment: { fromMs: Math.min(fromMs, activityMs), toMs: Math.min(toMs, activityMs) },
     detail,
-    allowedMs: timerMs,
   };
 }
 
@@ -184,12 +167,7 @@ function firstActivityAsMaster(view: FailoverContext, taker: string): RunTimesta
   return sortedByTime(signs)[0];
 }
 
-function addressAddedStep(
-  view: FailoverContext,
-  departure: VrrpFailover,
-  taker: string,
-  dueMs: number,
-): FailoverStep {
+function addressAddedStep(view: FailoverContext, departure: VrrpFailover, taker: string): FailoverStep {
   const name = `address added on ${taker}`;
   const { record, injection, untilMs } = view;
   const events = sortedByTime(eventsOfType(record.events, 'vip.address')).filter(
@@ -198,17 +176,17 @@ function addressAddedStep(
   const added = events.find(({ present, atMs }) => present && atMs >= injection.fromMs && atMs <= untilMs);
   if (added?.source === 'event') {
     const rank = taker === departure.taker.host ? '' : `, although ${departure.taker.host} should take over`;
-    return observedStep(name, added, taker, { detail: `the kernel told${rank}`, dueMs });
+    return observedStep(name, added, taker, { detail: `the kernel told${rank}` });
   }
   if (added) {
     const lastAbsent = events.findLast(({ present, atMs }) => !present && atMs < added.atMs);
     const fromMs = Math.max(injection.fromMs, lastAbsent?.atMs ?? injection.fromMs);
     const toMs = added.atMs + (added.uncertaintyMs ?? 0);
-    return { name, moment: { fromMs, toMs }, detail: 'found when the watch restarted', dueMs };
+    return { name, moment: { fromMs, toMs }, detail: 'found when the watch restarted' };
   }
   const monitoredMs = monitoredUntilMs(view, taker);
   if (monitoredMs === undefined) return unobservedStep(name, `${taker} was not watched`);
-  return { name, moment: { fromMs: monitoredMs }, detail: 'not during the fault', dueMs };
+  return { name, moment: { fromMs: monitoredMs }, detail: 'not during the fault' };
 }
 
 /**
@@ -223,32 +201,31 @@ function monitoredUntilMs({ record, injection, untilMs }: FailoverContext, host:
 
 function gratuitousArpStep(view: FailoverContext, taker: string): FailoverStep {
   const name = 'gratuitous ARP on the wire';
-  const allowedMs = TAKEOVER_ALLOWANCE_MS;
   const capture = packetCaptureEnd(view);
-  if (typeof capture !== 'number') return unobservedStep(name, capture.missing, allowedMs);
+  if (typeof capture !== 'number') return unobservedStep(name, capture.missing);
   if (!firstActivityAsMaster(view, taker)) return unobservedStep(name, `${taker} did not take over`);
   const { record, injection } = view;
   const announced = sortedByTime(eventsOfType(record.events, 'arp.gratuitous')).find(
     ({ host, atMs }) => host === taker && atMs >= injection.fromMs && atMs <= capture,
   );
-  if (!announced) return { name, moment: { fromMs: capture }, detail: 'none captured', allowedMs };
-  return observedStep(name, announced, view.observer, { detail: `from ${announced.linkAddress}`, allowedMs });
+  if (!announced) return { name, moment: { fromMs: capture }, detail: 'none captured' };
+  return observedStep(name, announced, view.observer, { detail: `from ${announced.linkAddress}` });
 }
 
 function arpEntryStep(view: FailoverContext, taker: string): FailoverStep {
   const name = `observer's ARP entry points to ${taker}`;
   const { record, injection, untilMs } = view;
   const entries = sortedByTime(eventsOfType(record.events, 'arp.entry'));
-  if (entries.length === 0) return unobservedStep(name, 'the ARP entry was not watched', ARP_LOCK_MS);
+  if (entries.length === 0) return unobservedStep(name, 'the ARP entry was not watched');
   if (!firstActivityAsMaster(view, taker)) return unobservedStep(name, `${taker} did not take over`);
   const pointing = entries.find(
     ({ host, atMs }) => host === taker && atMs >= injection.fromMs && atMs <= untilMs,
   );
   if (pointing) {
     const detail = `state ${pointing.state ?? 'unknown'}`;
-    return observedStep(name, pointing, view.observer, { detail, allowedMs: ARP_LOCK_MS });
+    return observedStep(name, pointing, view.observer, { detail });
   }
   const last = entries.findLast(({ atMs }) => atMs <= untilMs);
   const detail = `it pointed to ${last?.host ?? 'no host'} during the fault`;
-  return { name, moment: { fromMs: untilMs }, detail, allowedMs: ARP_LOCK_MS };
+  return { name, moment: { fromMs: untilMs }, detail };
 }

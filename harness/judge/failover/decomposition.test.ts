@@ -1,12 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { without } from '../../../test/fixtures/runs/altered.ts';
-import {
-  apiServedFrom,
-  decomposed,
-  delayed,
-  failing,
-  termOf,
-} from '../../../test/fixtures/runs/failover-runs.ts';
+import { decomposed, delayed, failing, termOf } from '../../../test/fixtures/runs/failover-runs.ts';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import type { JournalEvent } from '../../record/events.ts';
 
@@ -24,25 +18,16 @@ describe('the return of the VIP', () => {
   const name = `VIP back on ${HOLDER}`;
   const isBack = (event: JournalEvent): boolean =>
     event.type === 'vip.address' && event.host === HOLDER && event.present && event.atMs >= takenBackMs;
-  const backAt = (atMs: number): JournalEvent[] =>
-    goodRun().map((event) => (isBack(event) ? { ...event, atMs } : event));
 
   test('is measured from when the apiserver of the holder is ready again', () => {
     const ready = termOf(goodRun(), `apiserver of ${HOLDER} ready again`).moment;
     expect(ready?.fromMs).toBeLessThanOrEqual(apiserverBackMs);
     expect(ready?.toMs).toBeGreaterThanOrEqual(apiserverBackMs);
     expect(ready?.toMs).toBeLessThan(apiserverBackMs + 120);
-    const { moment, allowedMs, overran } = termOf(goodRun(), name);
-    expect({ moment, overran }).toEqual({
-      moment: { fromMs: takenBackMs, toMs: takenBackMs },
-      overran: false,
-    });
-    // Check interval and timeout 2 s each, 3 adverts, skew of priority 100, allowance.
-    expect(allowedMs).toBeCloseTo(4_000 + 3_000 + 609 + 250, -1);
+    expect(termOf(goodRun(), name).moment).toEqual({ fromMs: takenBackMs, toMs: takenBackMs });
   });
 
-  test('is reported if it is late or never happens', () => {
-    expect(decomposed(backAt(apiserverBackMs + 9_000)).overrun).toBe(name);
+  test('is reported if it never happens', () => {
     expect(termOf(without(isBack), name)).toMatchObject({ detail: 'not before the end of the record' });
   });
 
@@ -60,8 +45,8 @@ describe('the return of the VIP', () => {
 });
 
 describe('a normal failover', () => {
-  test('has all terms in order and no overrun', () => {
-    const { terms, overrun } = decomposed(goodRun());
+  test('has all terms in order', () => {
+    const { terms } = decomposed(goodRun());
     expect(terms.map(({ name }) => name)).toEqual([
       `last advert of ${HOLDER} seen`,
       `master-down timer of ${SUCCESSOR} expired`,
@@ -77,8 +62,6 @@ describe('a normal failover', () => {
       `apiserver of ${HOLDER} ready again`,
       `VIP back on ${HOLDER}`,
     ]);
-    expect(terms.filter(({ overran }) => overran)).toEqual([]);
-    expect(overrun).toBeUndefined();
   });
 
   test('has bounds that contain the true time of each term', () => {
@@ -124,42 +107,16 @@ describe('a normal failover', () => {
   });
 });
 
-describe('an overrun is attributed to', () => {
-  test.each<[string, JournalEvent[]]>([
-    [
-      `last advert of ${HOLDER} seen`,
-      // The holder sends no adverts for three seconds before the fault, so the takeover is three seconds earlier.
-      apiServedFrom(
-        takenOverMs - 3_000,
-        delayed(['vip.address', 'vrrp.advert', 'arp.gratuitous', 'arp.entry'], -3_000),
-      ).filter((event) => event.type !== 'vrrp.advert' || event.host !== HOLDER || event.atMs < 62_000),
-    ],
-    [`address added on ${SUCCESSOR}`, delayed(['vip.address', 'vrrp.advert', 'arp.gratuitous'], 1_000)],
-    ['gratuitous ARP on the wire', delayed(['arp.gratuitous', 'arp.entry'], 900)],
-    [`observer's ARP entry points to ${SUCCESSOR}`, delayed(['arp.entry'], 1_900)],
-    ['first new connection through the VIP', failing(/^api-vip-new$/, takenOverMs + 900)],
-    ['kept connection back', failing(/^api-vip-reused$/, takenOverMs + 2_900)],
-    ['first acknowledged write', failing(/^api-write$/, takenOverMs + 2_900)],
-    ['controller leader', delayed(['lease'], 10_000, 'kube-controller-manager')],
-    ['scheduler leader', delayed(['lease'], 10_000, 'kube-scheduler')],
-  ])('%s', (name, events) => {
-    const { terms, overrun } = decomposed(events);
-    expect(overrun).toBe(name);
-    expect(terms.find((term) => term.name === name)).toMatchObject({ overran: true });
-  });
-});
-
 describe('missing data', () => {
   test('from the packet capture leaves the timer bounded by the configuration', () => {
     const events = without(({ type }) => ['capture', 'vrrp.advert', 'arp.gratuitous'].includes(type));
-    const { terms, overrun } = decomposed(events);
+    const { terms } = decomposed(events);
     expect(terms[0]?.detail).toBe('not seen: the wire was not captured');
     expect(terms[3]?.detail).toBe('not seen: the wire was not captured');
     const { fromMs = NaN, toMs = NaN } = terms[1]?.moment ?? {};
     expect(fromMs).toBeCloseTo(faultFromMs - 1000 + 3628.9, 0);
     expect(toMs).toBe(takenOverMs);
     expect(terms[4]?.sincePrevious).toEqual({ lowerMs: 2, upperMs: 2 });
-    expect(overrun).toBeUndefined();
   });
 
   test('from a capture that lost packets leaves the last advert unknown', () => {
@@ -195,9 +152,8 @@ describe('missing data', () => {
   ])('leaves "%s" unobserved, with a reason', (name, drop, why) => {
     const events = without(drop);
     const term = termOf(events, name);
-    expect(term).toMatchObject({ name, overran: false, detail: `not seen: ${why}` });
+    expect(term).toMatchObject({ name, detail: `not seen: ${why}` });
     expect(term.moment).toBeUndefined();
-    expect(decomposed(events).overrun).toBeUndefined();
   });
 
   test('about the VIP holder removes the terms for the VIP', () => {
@@ -232,20 +188,17 @@ describe('a term that never happened', () => {
     }),
   );
 
-  test('has no upper bound and is reported as the overrun', () => {
-    const { terms, overrun } = decomposed(neverTakenOver);
-    expect(overrun).toBe(`address added on ${SUCCESSOR}`);
-    const address = terms.find(({ name }) => name === overrun);
+  test('has no upper bound', () => {
+    const { terms } = decomposed(neverTakenOver);
+    const address = terms.find(({ name }) => name === `address added on ${SUCCESSOR}`);
     expect(address?.moment).not.toHaveProperty('toMs');
     expect(address?.sinceFault?.lowerMs).toBeGreaterThan(9_000);
     expect(address?.detail).toBe('not during the fault');
   });
 
-  test('prevents later terms from being judged', () => {
+  test('leaves later terms without an end', () => {
     const { terms } = decomposed(neverTakenOver);
     const client = terms.find(({ name }) => name === 'first new connection through the VIP');
     expect(client?.moment).not.toHaveProperty('toMs');
-    expect(client).not.toHaveProperty('allowedMs');
-    expect(terms.filter(({ overran }) => overran)).toHaveLength(1);
   });
 });

@@ -1,4 +1,4 @@
-// Breaks a failover down into steps, from the holder's last advert to the last rescheduled pod, to show which step took too long.
+// Breaks a failover down into steps, from the holder's last advert to the last rescheduled pod, to show where the time went.
 import type { ScenarioRecord } from '../../record/events.ts';
 import type { FailoverDecomposition } from '../result.ts';
 import { clientFailoverSteps } from './decomposition-clients.ts';
@@ -15,12 +15,10 @@ import { vipFailoverSteps } from './decomposition-vip.ts';
 export function decomposeFailover(record: ScenarioRecord): FailoverDecomposition | undefined {
   const view = firstFailoverContext(record);
   if (!view) return undefined;
-  const clients = clientFailoverSteps(view);
-  const clientsBackMs = clients.findLast(({ moment }) => moment?.toMs !== undefined)?.moment?.toMs;
   const terms = [
     ...vipFailoverSteps(view),
-    ...clients,
-    ...clusterFailoverSteps(view, clientsBackMs),
+    ...clientFailoverSteps(view),
+    ...clusterFailoverSteps(view),
     ...failbackSteps(view),
   ];
   return terms.length === 0 ? undefined : measureFailoverSteps(terms, view.injection);

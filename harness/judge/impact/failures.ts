@@ -1,4 +1,4 @@
-// The key `failures` of result.json: a view of the account with one outage for the API, one for the application, and the notable others.
+// What the trend keeps of the account: one outage for the API, one for the application, and the notable others.
 import type { ScenarioResult } from '../result.ts';
 import { isUndecided } from '../verdict.ts';
 import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../violations/violations.ts';
@@ -15,7 +15,7 @@ import {
 /** An outage of at least this length is shown even if it is within its limit. */
 const NOTABLE_OUTAGE_MS = 10_000;
 /** Hosts overlap for less than this when the VIP returns to one of them. */
-const NOTABLE_OVERLAP_MS = 5_000;
+export const NOTABLE_OVERLAP_MS = 5_000;
 
 /**
  * Returns the sets of faults that a summary shows. A scenario that is invalid or has too few samples has none, because its figures mean
@@ -60,9 +60,11 @@ export function failuresOf(result: ScenarioResult): FailureResult[] | undefined 
 
 /** Among clients that lost about as much, the first stands for all. The first probe of the API opens new connections. */
 export function worstImpact(impacts: readonly ClientImpact[]): ClientImpact | undefined {
-  // A client that lost nothing, and was repaired too early to tell, says less than any other.
+  // Being repaired too early to tell says something only about a client that was still down.
   const rank = ({ outcome, outage }: ClientImpact): number =>
-    CLIENT_OUTCOMES.indexOf(outcome === 'unclear' && !outage ? 'survives' : outcome);
+    CLIENT_OUTCOMES.indexOf(
+      outcome === 'unclear' && (!outage || outage.end === 'by itself') ? 'survives' : outcome,
+    );
   const alike = impacts.filter((one) => impacts.every((other) => rank(one) <= rank(other)));
   const [first] = alike;
   const [longest] = alike.toSorted((one, other) => (other.outage?.lowerMs ?? 0) - (one.outage?.lowerMs ?? 0));
@@ -134,7 +136,12 @@ export function costOf(
   const { startMs, lowerMs, upperMs, failedShare, end, repairMs = Infinity } = outage;
   const figure = { lowerMs, upperMs, limitMs, judged, failedShare };
   if (end === 'not ended')
-    return { kind: outcome === 'fails' ? 'no recovery' : 'outage', lowerMs, limitMs, failedShare };
+    return {
+      kind: outcome === 'fails' && !outage.isCutOff ? 'no recovery' : 'outage',
+      lowerMs,
+      limitMs,
+      failedShare,
+    };
   if (end === 'by itself' || outcome === 'survives') {
     const kind = failedShare === undefined ? 'outage' : 'partial';
     return { ...figure, kind: startMs < setRepairMs ? kind : 'after repair' };

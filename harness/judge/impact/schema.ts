@@ -1,4 +1,4 @@
-// The schemas of the account of what clients lost (`impact` in result.json), and of its summary (`failures`).
+// The schemas of the account of what clients lost (`impact` in result.json), and of the summary that the trend keeps.
 import { z } from 'zod';
 import { CAPABILITIES } from '../../record/capabilities.ts';
 import { durationMsSchema, runTimestampSchema } from '../../util/schema.ts';
@@ -84,11 +84,7 @@ const failureResultSchema = z
   })
   .readonly();
 
-export const failureResultsSchema = z
-  .array(failureResultSchema)
-  .readonly()
-  .optional()
-  .describe('a summary of `impact`, as in the table of the report');
+export const failureResultsSchema = z.array(failureResultSchema).readonly().optional();
 
 /** The possible outcomes for a client, from worst to best. */
 export const CLIENT_OUTCOMES = [

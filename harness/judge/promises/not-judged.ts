@@ -23,7 +23,9 @@ export function listUnjudgedSubjects(
 ): readonly UnjudgedSubject[] {
   const limited = limitsInForce(record).map(({ subject }) => subject);
   const promises = judgedPromises(record);
+  const broken = promises.flatMap(({ verdict, part }) => (verdict === 'fail' ? part.definition : []));
   const ofClients = promises
+    .filter(({ part }) => !broken.includes(part.definition))
     .filter(({ part }) => !limited.some((subject) => limitAppliesTo(subject, part.definition)))
     .toSorted((one, other) => (other.figure?.lowerMs ?? 0) - (one.figure?.lowerMs ?? 0))
     .flatMap(unjudgedPromise);

@@ -5,7 +5,7 @@ import { groupBy } from '../../util/grouped.ts';
 import type { OutageBeforeAndAfter, DesignChangeResult } from '../design-change-schema.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../result.ts';
 import { longestOutageOf } from '../timelines/series.ts';
-import { disruptionsSinceFault } from './outage-results.ts';
+import { outagesSinceFault } from './outage-results.ts';
 
 type ComparedCapability = OutageBeforeAndAfter['capability'];
 
@@ -46,7 +46,7 @@ function longestOutage(
     .filter((probe) => probe.samples > 0 && API_CLIENT_SERIES_FILTERS[capability](probe))
     .map(({ name }) => name);
   if (names.length === 0) return undefined;
-  const longest = longestOutageOf(disruptionsSinceFault(result).filter(({ probe }) => names.includes(probe)));
+  const longest = longestOutageOf(outagesSinceFault(result).filter(({ probe }) => names.includes(probe)));
   return longest ?? { lowerMs: 0, upperMs: 0 };
 }
 

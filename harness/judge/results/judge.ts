@@ -15,7 +15,6 @@ import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { decomposeFailover } from '../failover/decomposition.ts';
 import { expectedFailoverAfter } from '../failover/premise.ts';
 import { accountOfImpact } from '../impact/account.ts';
-import { failuresOf } from '../impact/failures.ts';
 import { summarizeWrites } from '../ledger.ts';
 import { limitFieldsOf } from '../limits-in-force.ts';
 import { describeMispredictions, promiseResults } from '../promises/judged.ts';
@@ -44,7 +43,7 @@ import { compareDesignChange } from './design-change.ts';
 import { describeConfirmedLosses, describeDesignWeaknesses } from './findings.ts';
 import { healthCheckResults } from './health-check-results.ts';
 import { summarizeBackgroundLoad } from './load.ts';
-import { disruptionResults, outageResults, outageClusterResults } from './outage-results.ts';
+import { outageResults } from './outage-results.ts';
 import { probeResults } from './probe-results.ts';
 import { medianScenarioOverheadMs, summarizeNoise, summarizeProvision } from './run-summary.ts';
 import { vipResult } from './vip-results.ts';
@@ -53,7 +52,7 @@ export function judgeScenario(record: ScenarioRecord): ScenarioResult {
   const result = { ...scenarioResultWithCauses(record), ...applicationFieldsOf(record) };
   const accounted = { ...result, impact: accountOfImpact(record, result) };
   const findings = [...describeConfirmedLosses(accounted), ...result.findings];
-  return { ...accounted, findings, failures: failuresOf(accounted) };
+  return { ...accounted, findings };
 }
 
 function scenarioResultWithCauses(record: ScenarioRecord): ScenarioResult {
@@ -134,16 +133,9 @@ function faultFieldsOf(record: ScenarioRecord): Pick<ScenarioResult, 'faults' | 
   return { faults: faultResults(record), ...(caveats.length > 0 && { caveats }) };
 }
 
-function outageFieldsOf(
-  record: ScenarioRecord,
-): Pick<ScenarioResult, 'outages' | 'disruptions' | 'stretches' | 'conditions'> {
-  const [stretches, conditions] = [outageClusterResults(record), findApiDegradations(record)];
-  return {
-    outages: outageResults(record),
-    disruptions: disruptionResults(record),
-    ...(stretches.length > 0 && { stretches }),
-    ...(conditions.length > 0 && { conditions }),
-  };
+function outageFieldsOf(record: ScenarioRecord): Pick<ScenarioResult, 'outages' | 'conditions'> {
+  const conditions = findApiDegradations(record);
+  return { outages: outageResults(record), ...(conditions.length > 0 && { conditions }) };
 }
 
 function promiseFieldsOf(

@@ -18,7 +18,9 @@ export function toClientOutage(
 ): ClientOutage {
   const { startMs, endMs, lowerMs, upperMs } = disruption;
   const seen = { startMs, lowerMs, upperMs, failedShare: partialFailureShare(disruption) };
-  if (endMs === undefined) return { ...seen, end: 'not ended' };
+  // An interrupted scenario did not wait for the recovery.
+  const isComplete = record.finished !== undefined && record.finished.error === undefined;
+  if (endMs === undefined) return { ...seen, end: 'not ended', ...(!isComplete && { isCutOff: true }) };
   // The repair is what a drill tests, so the outage has its real length.
   if (drillPlanOf(record)) return { ...seen, end: 'by itself' };
   const repairMs = [

@@ -12,7 +12,7 @@ type SampleResult = Pick<Sample, 'atMs' | 'uncertaintyMs' | 'ok' | 'failure' | '
 /** An outage as in result.json, with the additional fields that checks need. */
 export interface Outage extends Omit<
   OutageResult,
-  'probe' | 'cause' | 'reason' | 'failureKind' | 'status' | 'failureKinds'
+  'probe' | 'samples' | 'cause' | 'reason' | 'failureKind' | 'status' | 'failureKinds'
 > {
   /** The start of the last failed sample. */
   readonly lastFailedMs: number;

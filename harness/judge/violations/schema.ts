@@ -75,6 +75,7 @@ export const clientOutageSchema = z
         'unless it ended by itself, its length only says how long holdfast waited; absent in older results',
       ),
     repairMs: runTimestampSchema.optional().describe('when the repair that ended it began'),
+    isCutOff: z.literal(true).optional().describe('set if the scenario was interrupted during it'),
   })
   .readonly();
 

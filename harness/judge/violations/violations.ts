@@ -33,9 +33,7 @@ export function toViolation(record: ScenarioRecord, check: string, breach: Requi
   const lost = series && harm === 'outage' ? disruptionDuring(series, violationTimeSpan(found)) : undefined;
   if (!series || !lost) return found;
   const disruption = toClientOutage(record, series, lost);
-  // An interrupted scenario did not wait for the recovery, so its open outage does not count as a failure to recover.
-  const isComplete = record.finished !== undefined && record.finished.error === undefined;
-  if (lost.endMs !== undefined || !isComplete) return { ...found, disruption };
+  if (lost.endMs !== undefined || disruption.isCutOff) return { ...found, disruption };
   const what = subject === 'api' ? 'the API' : (probe ?? subject);
   return { ...found, disruption, harm: 'recovery', summary: `${what} did not recover` };
 }
@@ -77,6 +75,9 @@ export function isAccepted({ acceptance }: Violation): boolean {
   return acceptance?.isAccepted === true;
 }
 
+/** A node that stops being Ready has been cut off for at least this long: the shortest usual grace period, less one heartbeat. */
+const MIN_SILENCE_OF_LOST_NODE_MS = 30_000;
+
 /**
  * Sorts violations in this order: lost or wrong data, failures to recover (the application's first), outages by their length, other
  * violations, and accepted violations.
@@ -87,7 +88,9 @@ export function byViolationSeverity(one: Violation | undefined, other: Violation
       ? HARMS_BY_SEVERITY.indexOf(violation.harm) + (isAccepted(violation) ? HARMS_BY_SEVERITY.length : 0)
       : 2 * HARMS_BY_SEVERITY.length;
   const lengthMs = (violation: Violation | undefined): number =>
-    (violation?.disruption ?? violation?.measured)?.lowerMs ?? 0;
+    violation?.subject === 'nodes'
+      ? MIN_SILENCE_OF_LOST_NODE_MS
+      : ((violation?.disruption ?? violation?.measured)?.lowerMs ?? 0);
   return (
     rank(one) - rank(other) ||
     Number(isAboutApplication(other)) - Number(isAboutApplication(one)) ||

@@ -90,7 +90,7 @@ test('Debian packages are installed once, and more only for profile v1.4.5 and v
   expect(installing.map(([name]) => name)).toEqual(['base', 'rpm-host', 'machine']);
 });
 
-test('every image of the catalogue is needed for a host, a virtual machine, a balancer or the observer', async () => {
+test('every image of the catalogue is needed for a host, a virtual machine, a balancer, the observer or init', async () => {
   const specs = imageSpecs(DEFAULT_PROFILE);
   const plan = await planImages(specs);
   const needed = new Set<string>();
@@ -110,5 +110,6 @@ test('every image of the catalogue is needed for a host, a virtual machine, a ba
   visit('haproxy');
   visit('machine-image-control');
   visit('server-control');
+  visit('reader');
   expect([...needed].sort()).toEqual(specs.map(({ name }) => name).sort());
 });

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { providerDefinition } from '../../lab/providers/providers.ts';
-import { openJournal } from '../../record/journal.ts';
+import { type Journal, openJournal } from '../../record/journal.ts';
 import { createRunClock } from '../../util/clock.ts';
-import { EnvironmentError, explainError } from '../../util/errors.ts';
+import { EnvironmentError, explainError, FullDiskError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 import { ClusterRecorder } from './cluster-recorder.ts';
 import type { RecorderResponse, RecorderProcessConfig, RecorderRequest } from './connection.ts';
@@ -58,10 +58,24 @@ async function createClusterRecorder({
   const provider = await providerDefinition(descriptor.provider).open();
   return new ClusterRecorder({
     testbed: await provider.attach(descriptor),
-    journal: openJournal(journal, descriptor.topology),
+    journal: ignoringFullDisk(openJournal(journal, descriptor.topology)),
     clock: createRunClock(clock),
     ...settings,
   });
+}
+
+/** The run reports a full disk. If the disk gets room again, the judge finds that samples are missing. */
+function ignoringFullDisk(journal: Journal): Journal {
+  return {
+    ...journal,
+    append(event) {
+      try {
+        journal.append(event);
+      } catch (thrown) {
+        if (!(thrown instanceof FullDiskError)) throw thrown;
+      }
+    },
+  };
 }
 
 async function handleRecorderRequest(

@@ -17,6 +17,7 @@ export class ChartView {
   readonly #readout = createElementWithClass('output', 'readout');
   /** The button that shows or hides the lanes that are not part of the overview. */
   readonly #toggleLanesButton = createElementWithClass('button', 'others');
+  readonly #selection = createElementWithClass('div', 'selection');
   readonly #probeChoice = document.createElement('label');
   #rows: readonly ChartRow[] = [];
   #showsAll = false;
@@ -43,7 +44,7 @@ export class ChartView {
     this.#buildProbeSelector();
     container.replaceChildren(this.#timelineElement, this.#probeChoice, below, this.#readout);
     this.#addEventListeners();
-    new ResizeObserver(() => this.draw()).observe(container);
+    new ResizeObserver(() => matchMedia('print').matches || this.draw()).observe(container);
   }
 
   get name(): string {
@@ -175,14 +176,29 @@ export class ChartView {
       );
     });
     picture.addEventListener('pointerdown', (event) => {
-      if (event.pointerType === 'mouse' && event.button === 0) this.#dragFromMs = this.#atMs(event);
+      if (event.pointerType !== 'mouse' || event.button !== 0) return;
+      this.#dragFromMs = this.#atMs(event);
+      // The drag then also ends outside the chart.
+      picture.setPointerCapture(event.pointerId);
     });
-    picture.addEventListener('pointermove', (event) => this.#updateReadout(event));
+    picture.addEventListener('pointermove', (event) => {
+      this.#updateReadout(event);
+      this.#showSelection(event);
+    });
     picture.addEventListener('pointerup', (event) => this.#endDrag(event));
     picture.addEventListener('dblclick', () => this.#show(this.#chart));
   }
 
+  #showSelection(event: PointerEvent): void {
+    if (this.#dragFromMs === undefined) return;
+    const [fromMs, toMs] = [this.#dragFromMs, this.#atMs(event)];
+    const { style } = this.#timelineElement.appendChild(this.#selection);
+    style.left = `${this.#layout.left + (Math.min(fromMs, toMs) - this.#view.fromMs) / this.#msPerPx()}px`;
+    style.width = `${Math.abs(toMs - fromMs) / this.#msPerPx()}px`;
+  }
+
   #endDrag(event: PointerEvent): void {
+    this.#selection.remove();
     const fromMs = this.#dragFromMs;
     this.#dragFromMs = undefined;
     if (fromMs === undefined) return;

@@ -67,7 +67,7 @@ export function timelineSvg(
     return start + Math.min(1, Math.max(0, share)) * (width - start);
   };
   return [
-    `<svg width="${width}" height="${height}" role="group" aria-label="timeline in seconds">`,
+    `<svg width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="group" aria-label="timeline in seconds">`,
     HATCH_PATTERN_SVG,
     ...faults.filter(isSpanVisibleIn(view)).map(([from, to]) => {
       const [left, right] = [x(from), x(to)];

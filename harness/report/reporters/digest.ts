@@ -1,21 +1,19 @@
 // Short texts about a run that several reports share.
 import { costOf, worstImpact } from '../../judge/impact/failures.ts';
 import type { ClientImpact } from '../../judge/impact/schema.ts';
-import type { DisruptionResult } from '../../judge/outage-schema.ts';
 import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
-import type { RunResultFile, ScenarioResult, VipMove, WritesResult } from '../../judge/result.ts';
+import {
+  type OutageResult,
+  type RunResultFile,
+  scenarioDisplayName,
+  type ScenarioResult,
+  type VipMove,
+  type WritesResult,
+} from '../../judge/result.ts';
 import { partialFailureShare } from '../../judge/timelines/disruptions.ts';
 import { groupBy, sumByKey } from '../../util/grouped.ts';
 import { pluralize, formatRoundedTime } from '../../util/text.ts';
 import { describeOutageWithLimit } from './outage-text.ts';
-
-/** Returns a name that is unique within the run, such as "drop-vrrp-only (2), attempt 2". */
-export function scenarioDisplayName(
-  scenario: Pick<ScenarioResult, 'name' | 'iteration' | 'attempt'>,
-): string {
-  const { name, iteration, attempt = 1 } = scenario;
-  return `${name}${iteration > 1 ? ` (${iteration})` : ''}${attempt > 1 ? `, attempt ${attempt}` : ''}`;
-}
 
 /** Returns the title of the user's test, or else the name of the scenario. */
 export function scenarioTitle(scenario: ScenarioResult): string {
@@ -59,7 +57,7 @@ export function clientLossLines({ impact = [] }: ScenarioResult): string[] {
 }
 
 /** Returns a text such as "51 of 117 requests failed within 11.6 s (44 %)", or undefined if nearly all requests failed. */
-export function describePartialOutage(disruption: DisruptionResult): string | undefined {
+export function describePartialOutage(disruption: OutageResult): string | undefined {
   const { failures, samples, lowerMs } = disruption;
   const share = partialFailureShare(disruption);
   return share === undefined

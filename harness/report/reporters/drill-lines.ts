@@ -19,12 +19,13 @@ export function drillLines(drill: DrillResult): readonly DrillLine[] {
 
 function describeRecovery({ recovery }: DrillResult): string {
   if (!recovery) return 'not measured, because no fault was injected';
-  const { lowerMs, upperMs } = recovery;
+  const { lowerMs, upperMs, limitMs } = recovery;
+  const limit = limitMs === undefined ? '' : `; your limit is ${plainTime(limitMs)}`;
   if (upperMs === undefined)
-    return `clients were still not served ${formatRoundedTime(lowerMs)} after the fault`;
+    return `clients were still not served ${formatRoundedTime(lowerMs)} after the fault${limit}`;
   return upperMs === 0
     ? 'clients were served throughout'
-    : `clients were served again after ${formatRoundedTime(upperMs)}`;
+    : `clients were served again after ${formatRoundedTime(upperMs)}${limit}`;
 }
 
 function describeLoss({ loss }: DrillResult): string {

@@ -1,7 +1,12 @@
 // Writes drill.md: one section for each drill of a run, with what an auditor needs to file it.
 import { describeCommandEnd } from '../../judge/drill/view.ts';
 import type { DrillResult } from '../../judge/drill/schema.ts';
-import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../../judge/result.ts';
+import {
+  countsTowardsVerdict,
+  exitCodeOf,
+  type RunResultFile,
+  type ScenarioResult,
+} from '../../judge/result.ts';
 import { escapeMarkdown } from '../../util/escape.ts';
 import { capitalize, formatIsoToMinute, formatRoundedTime, markdownTable } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';
@@ -15,21 +20,25 @@ const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
 };
 
 /** A run without a drill gets no file. */
-export function renderDrillRecord({
-  result: { run, scenarios },
-}: RunReport): Readonly<Record<string, string>> {
-  const sections = scenarios
+export function renderDrillRecord({ result }: RunReport): Readonly<Record<string, string>> {
+  const sections = result.scenarios
     .filter(countsTowardsVerdict)
-    .flatMap((one) => (one.drill ? renderDrill(one, one.drill, run) : []));
+    .flatMap((one) => (one.drill ? renderDrill(one, one.drill, result) : []));
   return sections.length > 0 ? { 'drill.md': `${sections.join('\n\n')}\n` } : {};
 }
 
-function renderDrill(scenario: ScenarioResult, drill: DrillResult, run: RunResultFile['run']): string {
+function renderDrill(scenario: ScenarioResult, drill: DrillResult, result: RunResultFile): string {
+  const { run } = result;
   const { name, hypothesis, startedAt, verdict, faults, limits = [], causes = [] } = scenario;
   const destroyed = faults.map(({ kind, target }) => `${kind} on ${target.replaceAll(',', ', ')}`);
   const facts = [
     ['Date', `${formatIsoToMinute(startedAt)} UTC`],
-    ['Result', RESULT_WORDS[verdict]],
+    [
+      'Result',
+      verdict === 'pass' && exitCodeOf(result) !== 0
+        ? 'passed, in a run that did not pass'
+        : RESULT_WORDS[verdict],
+    ],
     ...causes.map(({ title }) => ['Cause', title]),
     ['Destroyed', destroyed.join('; ') || 'nothing'],
     ...drillLines(drill).map(({ label, text }) => [label, text]),

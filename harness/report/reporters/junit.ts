@@ -1,9 +1,11 @@
 // Renders junit.xml, with one suite for each scenario and one test case for each check. A failed check is a <failure>, and an undecided
 // check is an <error>. Accepted weaknesses and subjects that were not judged are skipped test cases. The most severe violation comes first.
+import type { ViolationWithScenario } from '../../judge/impact/trials.ts';
 import {
   type CheckResult,
   countsTowardsVerdict,
   type RunResultFile,
+  scenarioDisplayName,
   type ScenarioResult,
 } from '../../judge/result.ts';
 import { openFindingsOf } from '../../judge/user-files/user-files.ts';
@@ -12,7 +14,7 @@ import type { Violation } from '../../judge/violations/schema.ts';
 import { byViolationSeverity } from '../../judge/violations/violations.ts';
 import { joinAsSentences, formatRoundedMeasuredValue, withoutFullStop } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
-import { scenarioDisplayName, describeNotJudged, scenariosNotStarted } from './digest.ts';
+import { describeNotJudged, scenariosNotStarted } from './digest.ts';
 import { scenarioRowLines } from './overview/text.ts';
 import {
   adviceAsLine,
@@ -21,12 +23,7 @@ import {
   changedFilesLines,
   remedyWithUserFiles,
 } from './sections/user-files.ts';
-import {
-  deduplicateViolations,
-  violationLines,
-  violationsBySeverity,
-  type ViolationWithScenario,
-} from './worst-news.ts';
+import { deduplicateViolations, violationLines, violationsBySeverity } from './worst-news.ts';
 
 type XmlAttributes = Readonly<Record<string, string | number | undefined>>;
 

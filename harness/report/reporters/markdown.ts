@@ -15,8 +15,8 @@ import {
   type SectionBlock,
   type ReportText,
 } from './sections/blocks.ts';
-import { toleranceTable } from './sections/faults.ts';
 import { getReportSections } from './sections/run.ts';
+import { toleranceTable } from './tolerance.ts';
 
 /** GitHub limits a comment to 65,536 characters. The margin allows for characters in the report that count as more than one. */
 const MAX_COMMENT_CHARACTERS = 60_000;

@@ -1,10 +1,10 @@
 // Renders the Mermaid files in diagrams/: the topology, a Gantt chart of the run, and a sequence diagram for each scenario.
-import type { RunResultFile } from '../../judge/result.ts';
 import { type Description, type HostPlan } from '../../domain/description.ts';
 import { endpointBalancerHosts, hasMovingVip } from '../../domain/endpoint.ts';
+import { type RunResultFile, scenarioDisplayName } from '../../judge/result.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
-import { scenarioDisplayName, formatScenarioTime } from './digest.ts';
+import { formatScenarioTime } from './digest.ts';
 
 /** A sequence diagram shows at most this many events, so that it stays readable. */
 const MAX_DIAGRAM_EVENTS = 20;

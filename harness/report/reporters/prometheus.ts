@@ -1,11 +1,10 @@
 // Renders metrics.prom for the textfile collector of the node exporter, in the Prometheus text format 0.0.4.
-import type { ScenarioResult } from '../../judge/result.ts';
-import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import { scenarioDisplayName, type ScenarioResult } from '../../judge/result.ts';
 import { longestOutageOf } from '../../judge/timelines/series.ts';
 import { VERDICTS } from '../../judge/verdict.ts';
 import { groupBy } from '../../util/grouped.ts';
 import type { RunReport } from '../report.ts';
-import { scenarioDisplayName, measureVipTakeover } from './digest.ts';
+import { measureVipTakeover } from './digest.ts';
 
 /** The labels and value of one Prometheus sample. A sample whose value is undefined is not written. */
 type MetricSample = readonly [labels: Readonly<Record<string, string>>, value: number | undefined];
@@ -75,15 +74,13 @@ function msToSeconds(ms: number | undefined): number | undefined {
 }
 
 function longestOutageSamples(result: ScenarioResult): MetricSample[] {
-  return [...groupBy(disruptionsOfResult(result), ({ probe }) => probe)].flatMap(
-    ([probe, own]): MetricSample[] => {
-      const longest = longestOutageOf(own);
-      return [
-        [{ probe, bound: 'lower' }, msToSeconds(longest?.lowerMs)],
-        [{ probe, bound: 'upper' }, msToSeconds(longest?.upperMs)],
-      ];
-    },
-  );
+  return [...groupBy(result.outages, ({ probe }) => probe)].flatMap(([probe, own]): MetricSample[] => {
+    const longest = longestOutageOf(own);
+    return [
+      [{ probe, bound: 'lower' }, msToSeconds(longest?.lowerMs)],
+      [{ probe, bound: 'upper' }, msToSeconds(longest?.upperMs)],
+    ];
+  });
 }
 
 /** Renders one metric family as a gauge. Returns an empty string if no sample has a value. */

@@ -85,10 +85,10 @@ describe('report.md', () => {
 
   test('has verdict, table, fault, takeover and impact', () => {
     expect(text.split('\n')[0]).toBe(
-      '# PASS: Your cluster survived losing the active node; the API was down for 3.4 s.',
+      '# PASS: Losing the active node takes the API down for 3.4 s, and keeps new pods from starting for 12 s; that breaks no promise or limit.',
     );
     expect(text).toContain(
-      '| Survives | Active node: power off | API down for 3.4 s | the design allows 4.1 s |',
+      '| Recovers | Active node: power off | API down for 3.4 s | the design allows 4.1 s',
     );
     expect(text).toContain(`- **Fault:** power-off on ${HOLDER}, which held the VIP`);
     expect(text).toContain(
@@ -165,9 +165,9 @@ describe('report.md', () => {
 
 describe('the terminal summary', () => {
   test('is plain text by default', () => {
-    expect(renderTerminal(good)).toContain('\nPASS Your cluster survived');
+    expect(renderTerminal(good)).toContain('\nPASS Losing the active node');
     const coloured = renderTerminal(good, { colors: true });
-    expect(coloured).toContain('\u001B[32mPASS\u001B[0m Your cluster survived');
+    expect(coloured).toContain('\u001B[32mPASS\u001B[0m Losing the active node');
   });
 
   test('explains each check that did not pass, and how to reproduce the run', () => {

@@ -1,9 +1,7 @@
 // Converts the events of a scenario to the lines of its timeline in a report.
 import { describeCommandEnd } from '../../judge/drill/view.ts';
 import { isMaintenanceStep } from '../../judge/impact/labels.ts';
-import type { DisruptionResult } from '../../judge/outage-schema.ts';
-import type { ScenarioResult, VipMove } from '../../judge/result.ts';
-import { disruptionsOfResult } from '../../judge/results/outage-results.ts';
+import type { OutageResult, ScenarioResult, VipMove } from '../../judge/result.ts';
 import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { truncateMiddle } from '../../util/text.ts';
@@ -13,7 +11,7 @@ import { describePartialOutage } from './digest.ts';
 
 /** Returns the main events of the scenario, in order of time. */
 export function scenarioTimelineEntries(record: ScenarioRecord, result: ScenarioResult): TimelineEntry[] {
-  const disruptions = disruptionsOfResult(result);
+  const disruptions = result.outages;
   const shown = result.probes.filter(({ capability }) =>
     result.changes ? capability !== 'control' : capability === 'api' || capability === 'own',
   );
@@ -75,7 +73,7 @@ export function isForGood(kind: string): boolean {
   return kind === 'destroy-host' || kind === 'etcd-data-lost';
 }
 
-function outageTimelineEntries(disruption: DisruptionResult): TimelineEntry[] {
+function outageTimelineEntries(disruption: OutageResult): TimelineEntry[] {
   const { probe, startMs, endMs, status, failureKind, reason, cause } = disruption;
   // For these, the kind of failure alone does not help the reader.
   const isVague = failureKind === 'tls' || failureKind === 'other';

@@ -1,11 +1,13 @@
 // Builds the rows of the tolerance matrix, which show the worst outage of each kind of client beside its limit.
 import { costOf, worstImpact } from '../../judge/impact/failures.ts';
-import type { ScenarioResult } from '../../judge/result.ts';
+import { type ScenarioResult, scenarioDisplayName } from '../../judge/result.ts';
 import type { Expectation } from '../../model/schema.ts';
 import type { ProbedCapability } from '../../record/capabilities.ts';
 import { formatRoundedTime } from '../../util/text.ts';
+import type { ScenarioReport } from '../report.ts';
+import { measureVipTakeover } from './digest.ts';
 import { describeClientOutage } from './outage-text.ts';
-import type { StyledText } from './sections/blocks.ts';
+import { type StyledText, tableBlock, type ReportBlock } from './sections/blocks.ts';
 
 /** The columns of the matrix in order, with the capability that each shows. */
 export const TOLERANCE_COLUMNS = {
@@ -72,4 +74,28 @@ function vipExpectationNote({ expectations = [] }: ScenarioResult): Pick<StyledT
 function describeTimeWithoutHolder({ expected, withinMs }: Expectation): string | undefined {
   if (expected !== 'may-fail') return expected === 'must-fail' ? 'until repair' : undefined;
   return withinMs === undefined ? 'no promise' : `≤ ${formatRoundedTime(withinMs)}`;
+}
+
+/** Builds the tolerance matrix, with the verdict and cleanliness of each scenario. */
+export function toleranceTable(scenarios: readonly ScenarioReport[]): ReportBlock {
+  return tableBlock(
+    ['scenario', 'verdict', 'cluster', 'takeover', ...Object.keys(TOLERANCE_COLUMNS)],
+    scenarios.map((scenario) => {
+      const { verdict, cleanliness } = scenario.result;
+      const takeover = measureVipTakeover(scenario.result);
+      return [
+        scenarioDisplayName(scenario.result),
+        { text: verdict, badge: verdict },
+        { text: cleanliness, badge: cleanliness },
+        takeover
+          ? {
+              text: formatRoundedTime(takeover.ms),
+              note:
+                takeover.allowedMs === undefined ? undefined : `≤ ${formatRoundedTime(takeover.allowedMs)}`,
+            }
+          : '–',
+        ...toleranceCells(scenario.result, scenario.isVipMonitored),
+      ];
+    }),
+  );
 }

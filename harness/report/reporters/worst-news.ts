@@ -3,6 +3,7 @@ import { shortenExplanation } from '../../judge/check.ts';
 import { outageOfViolation } from '../../judge/impact/client-impact.ts';
 import { violationSubjectName } from '../../judge/impact/clients.ts';
 import { costOf } from '../../judge/impact/failures.ts';
+import type { ViolationWithScenario } from '../../judge/impact/trials.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
 import type { Violation } from '../../judge/violations/schema.ts';
 import {
@@ -14,10 +15,6 @@ import {
 import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { describeOutageWithLimit } from './outage-text.ts';
-
-export interface ViolationWithScenario extends Violation {
-  readonly scenario: ScenarioResult;
-}
 
 /** Returns the violations of all scenarios, the most severe first. Attempts that were retried are ignored. */
 export function violationsBySeverity(results: readonly ScenarioResult[]): ViolationWithScenario[] {

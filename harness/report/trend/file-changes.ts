@@ -13,10 +13,10 @@ export interface ChangedFiles {
 const MAX_LISTED_FILES = 10;
 const MAX_SUMMARISED_FILES = 3;
 
-/** Returns undefined unless both runs were built from the user's files. */
+/** Returns undefined unless both runs know the user's files. A run has none if it ended before it had read them from the hosts. */
 export function compareFiles(good: TrendRun, { files }: Pick<TrendRun, 'files'>): ChangedFiles | undefined {
-  if (!good.files || !files) return undefined;
-  const [before, after] = [new Map(Object.entries(good.files)), new Map(Object.entries(files))];
+  const [before, after] = [new Map(Object.entries(good.files ?? {})), new Map(Object.entries(files ?? {}))];
+  if (before.size === 0 || after.size === 0) return undefined;
   const paths = [...new Set([...before.keys(), ...after.keys()])].sort();
   return {
     since: good.id,

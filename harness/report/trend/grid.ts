@@ -5,6 +5,7 @@ import { pluralize } from '../../util/text.ts';
 import { html, type Html } from '../reporters/html/markup.ts';
 import { dateAxisHtml } from './line-chart.ts';
 import type { TrendRun } from './measures.ts';
+import type { TimeSeriesComparison } from './regressions.ts';
 import type { Trend } from './trend.ts';
 
 /** With more runs than this, neighbouring cells of one kind are drawn as one, which keeps the page small. */
@@ -36,11 +37,14 @@ interface GridRow {
  */
 export function verdictGridHtml(
   runs: readonly TrendRun[],
-  trend: Trend,
-  linkOf: LinkOf,
+  {
+    trend,
+    times,
+    linkOf,
+  }: { readonly trend: Trend; readonly times: readonly TimeSeriesComparison[]; readonly linkOf: LinkOf },
   only?: string,
 ): Html {
-  const all = gridRows(runs, trend).filter(({ name }) => name === (only ?? name));
+  const all = gridRows(runs, trend, times).filter(({ name }) => name === (only ?? name));
   const tableOf = (rows: readonly GridRow[]): Html =>
     html`<div class="grid-of-runs ${only && 'single'}">
       ${rows.map((row) => html`<span>${row.name}</span>${cellsHtml(row, runs, linkOf)}<span>${row.mark && html`<b class="${row.mark}">${row.mark}:</b> `}${describeCells(row)}</span>`)}
@@ -57,16 +61,27 @@ export function verdictGridHtml(
     </details>`;
 }
 
-function gridRows(runs: readonly TrendRun[], { regressions, flaky }: Trend): GridRow[] {
+function gridRows(
+  runs: readonly TrendRun[],
+  { regressions, flaky }: Trend,
+  times: readonly TimeSeriesComparison[],
+): GridRow[] {
   const byRun = runs.map(({ scenarios }) => groupBy(scenarios, ({ name }) => name));
   const names = new Set(byRun.toReversed().flatMap((scenarios) => [...scenarios.keys()]));
   const rows = [...names].map((name): GridRow => {
     const regression = regressions.find(({ scenario }) => scenario === name);
-    const slowerFrom =
-      regression?.kind === 'time' ? runs.findIndex(({ id }) => id === regression.began.run) : Infinity;
+    const slower = new Set(
+      times.flatMap(({ scenario, measure, points, limitMs }) =>
+        scenario === name && measure
+          ? points.flatMap(({ night, ms, byChanceMs = 0 }) =>
+              ms > Math.max(limitMs, byChanceMs) ? night.id : [],
+            )
+          : [],
+      ),
+    );
     const cells = byRun
       .map((scenarios) => cellKindOf(scenarios.get(name)))
-      .map((kind, index) => (kind === 'passed' && index >= slowerFrom ? 'slower' : kind));
+      .map((kind, index) => (kind === 'passed' && slower.has(runs[index]?.id ?? '') ? 'slower' : kind));
     const mark = regression ? 'worse' : flaky.some(({ scenario }) => scenario === name) ? 'flaky' : undefined;
     return { name, mark, cells };
   });

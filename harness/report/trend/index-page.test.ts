@@ -22,7 +22,7 @@ function night(index: number, events = goodRun()): RunResultFile {
 function slower(result: RunResultFile): RunResultFile {
   const scenarios = result.scenarios.map((one) => ({
     ...one,
-    disruptions: one.disruptions?.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + 10_000 })),
+    outages: one.outages.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + 10_000 })),
   }));
   return { ...result, scenarios };
 }
@@ -76,7 +76,9 @@ describe('the index of all runs', () => {
       ...first,
       run: { ...first.run, id: `20260201-020000-${1000 + day}` },
     }));
-    expect(renderIndexPage(year, { style: '', unreadable: [] }).match(/<rect\s/g)).toHaveLength(1);
+    expect(renderIndexPage(year, { style: '', unreadable: [] }).match(/<rect\s+class="passed/g)).toHaveLength(
+      1,
+    );
   });
 
   test('lists unreadable runs, escaped, and loads nothing from a network', () => {

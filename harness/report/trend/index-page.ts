@@ -1,6 +1,5 @@
 // Renders index.html: the regressions, a grid of scenarios by runs, a chart of each outage, and a filterable list of all runs.
 import { countsTowardsVerdict, type RunResultFile } from '../../judge/result.ts';
-import { VERDICTS } from '../../judge/verdict.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { capitalize, formatIsoToMinute, pluralize } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';
@@ -21,6 +20,8 @@ import { computeTrend, type Trend, type TrendOptions } from './trend.ts';
 /** The chart of a regression begins this many runs before it, so that the step stays visible in a long history. */
 const RUNS_BEFORE_REGRESSION = 30;
 const MAX_EARLIER_RUNS_SHOWN = 30;
+/** From worst to best. */
+const STATUSES: readonly JobStatus[] = ['fail', 'worse', 'invalid', 'inconclusive', 'pass'];
 
 export interface IndexPageOptions {
   /** The CSS of the page. */
@@ -59,15 +60,22 @@ export function renderIndexPage(
       ? { kind, runs, trend, times: compareRunHistory(runs, baselines?.[kind]).times, linkOf }
       : [];
   });
-  const [newest, ...others] = histories;
+  const isDamaged = (one: History): boolean => isNewestDamaged === true && one === histories[0];
+  const rank = (one: History): number =>
+    Math.min(
+      STATUSES.indexOf(statusOf(one.trend)),
+      isDamaged(one) ? STATUSES.indexOf('inconclusive') : Infinity,
+    );
+  const [worst, ...others] = histories.toSorted((one, other) => rank(one) - rank(other));
+  const worse = new Set(histories.flatMap(worseRunsOf));
   const body = html`<main>
-    ${newest ? historyHtml(newest, isNewestDamaged) : bannerHtml('inconclusive', 'There is no run with a result yet.', '')}
+    ${worst ? historyHtml(worst, isDamaged(worst)) : bannerHtml('inconclusive', 'There is no run with a result yet.', '')}
     <section class="folds">
       ${others.map(
         (one) =>
           html`<details>
             <summary><h2>${one.kind}: ${statusOf(one.trend)}</h2></summary>
-            ${historyHtml(one)}
+            ${historyHtml(one, isDamaged(one))}
           </details>`,
       )}
       <details id="runs">
@@ -77,11 +85,11 @@ export function renderIndexPage(
             <input type="search" name="words" aria-label="search" placeholder="search" />
             <select name="verdict" aria-label="verdict">
               <option value="">all verdicts</option>
-              ${VERDICTS.map((verdict) => html`<option>${verdict}</option>`)}
+              ${STATUSES.map((status) => html`<option>${status}</option>`)}
             </select>
           </p>
         </form>
-        ${blocksHtml([runListTable(newestFirst)])}
+        ${blocksHtml([runListTable(newestFirst, worse)])}
       </details>
       ${blocksHtml([
         foldedSection('What the measures mean', factsBlock(...Object.entries(TREND_MEASURE_DESCRIPTIONS))),
@@ -103,7 +111,15 @@ function statusOf({ regressions, fresh }: Trend): JobStatus {
   return regressions.length > 0 && verdict !== 'fail' ? 'worse' : verdict;
 }
 
-function historyHtml(history: History, isNewestDamaged = false): Html {
+/** Returns the IDs of the runs that have a regression which still stands. */
+function worseRunsOf({ runs, trend }: History): string[] {
+  const ids = runs.map(({ id }) => id);
+  return trend.regressions.flatMap(({ began, run }) =>
+    ids.slice(ids.indexOf(began.run), ids.indexOf(run) + 1),
+  );
+}
+
+function historyHtml(history: History, isNewestDamaged: boolean): Html {
   const { kind, runs, trend, linkOf } = history;
   const [first, last] = [runs[0], runs.at(-1)].map((run) => run?.startedAt.slice(0, 10) ?? '');
   const about = `${kind}: ${pluralize(runs.length, 'run')}, ${first === last ? 'on' : `from ${first ?? ''} to`} ${last ?? ''}. ${trend.startsAgain ?? ''}`;
@@ -118,7 +134,7 @@ function historyHtml(history: History, isNewestDamaged = false): Html {
     <h2 class="eyebrow part">
       Each scenario in each run ${latest && html`<a href="${latest}">Open the newest report</a>`}
     </h2>
-    ${verdictGridHtml(runs, trend, linkOf)}
+    ${verdictGridHtml(runs, history)}
     ${
       charts.length === 0
         ? undefined
@@ -144,7 +160,7 @@ function seriesOfRegression(
 }
 
 function regressionHtml(regression: Regression, history: History): Html {
-  const { runs, linkOf, trend } = history;
+  const { runs, linkOf } = history;
   const { began, scenario, kind } = regression;
   const series = seriesOfRegression(regression, history);
   const shown = runs.slice(
@@ -162,7 +178,7 @@ function regressionHtml(regression: Regression, history: History): Html {
       ${regression.run === runs.at(-1)?.id ? undefined : html`<p>It was last measured in run ${regression.run}.</p>`}
       <p class="soft">${NEXT_STEP_BY_KIND[kind]}</p>
     </div>
-    ${series ? lineChartHtml(series, shown, began.run) : scenario && verdictGridHtml(shown, trend, linkOf, scenario)}
+    ${series ? lineChartHtml(series, shown, linkOf, began.run) : scenario && verdictGridHtml(shown, history, scenario)}
   </section>`;
 }
 
@@ -201,22 +217,27 @@ function outageCharts(history: History): Html[] {
               >${series.measure && measureWords(series.measure)}${series.last.includesRepair ? ', until the repair' : ''}</span
             >
           </p>
-          ${lineChartHtml(series, runs)}
+          ${lineChartHtml(series, runs, history.linkOf)}
         </section>`,
     );
 }
 
-/** The script that filters the list of runs by the selected verdict and the search words. */
+/** Filters the list of runs by the selected verdict and the search words. After Back, the browser has restored both without an event. */
 const RUN_FILTER_SCRIPT = `
-document.forms[0].addEventListener('input', ({ currentTarget: { elements } }) => {
-  const words = elements.words.value.toLowerCase().split(' ');
-  const verdict = elements.verdict.value;
+const [form] = document.forms;
+function filter() {
+  const words = form.elements.words.value.toLowerCase().split(' ');
+  const verdict = form.elements.verdict.value;
   for (const row of document.querySelectorAll('#runs tbody tr'))
     row.hidden = !(verdict === '' || row.querySelector('.verdict').textContent === verdict) ||
       !words.every((word) => row.textContent.toLowerCase().includes(word));
-});`;
+  if (verdict || words.join('')) form.closest('details').open = true;
+}
+form.addEventListener('input', filter);
+form.addEventListener('submit', (event) => event.preventDefault());
+addEventListener('pageshow', () => setTimeout(filter));`;
 
-function runListTable(results: readonly RunResultFile[]): ReportBlock {
+function runListTable(results: readonly RunResultFile[], worse: ReadonlySet<string>): ReportBlock {
   return tableBlock(
     ['run', 'started', 'verdict', 'restored', 'scenarios', 'not passed', 'environment'],
     results.map((result) => {
@@ -226,7 +247,9 @@ function runListTable(results: readonly RunResultFile[]): ReportBlock {
       return [
         { text: run.id, href: `${run.id}/report.html` },
         formatIsoToMinute(run.startedAt),
-        { text: verdict, badge: verdict },
+        worse.has(run.id) && verdict !== 'fail'
+          ? { text: 'worse', badge: 'fail' }
+          : { text: verdict, badge: verdict },
         { clean: 'yes', dirty: 'no', unknown: 'unknown' }[cleanliness],
         `${counting.length - others.length} of ${counting.length} passed`,
         others.map((scenario) => `${scenario.name}: ${scenario.verdict}`).join(', '),

@@ -17,11 +17,12 @@ const HEADROOM = 1.3;
 export function lineChartHtml(
   { points: all, limitMs, last, state }: TimeSeriesComparison,
   runs: readonly TrendRun[],
+  linkOf: (id: string) => string | undefined,
   beganRun?: string,
 ): Html {
   const places = new Map(runs.map(({ id }, index) => [id, index + 0.5]));
   const points = all.flatMap(({ night, ms }) =>
-    places.has(night.id) ? { x: places.get(night.id) ?? 0, ms } : [],
+    places.has(night.id) ? { x: places.get(night.id) ?? 0, ms, night } : [],
   );
   const topMs = HEADROOM * Math.max(1, ...[limitMs, ...points.map(({ ms }) => ms)].filter(Number.isFinite));
   const path = (some: typeof points): string[] =>
@@ -32,6 +33,14 @@ export function lineChartHtml(
       .join('');
   const time = (ms: number): string => (Number.isFinite(ms) ? plainTime(ms) : 'until the repair');
   const beganX = beganRun === undefined ? undefined : places.get(beganRun);
+  // Each of the newest runs has a column, which is easier to point at than its dot. The list of all runs has the same links.
+  const columns = points.slice(-MAX_RUNS_WITH_DOTS).map(({ x, ms, night }) => {
+    const column = html`<rect x="${x - 0.5}" width="1" height="100" fill="transparent"
+      ><title>${night.startedAt.slice(0, 10)}: ${time(ms)}</title></rect
+    >`;
+    const href = linkOf(night.id);
+    return href === undefined ? column : html`<a href="${href}" tabindex="-1">${column}</a>`;
+  });
   const summary = `${time(points[0]?.ms ?? 0)} at first, ${time(last.ms)} now; the gate allows ${time(limitMs)}`;
   return html`<figure class="line">
     <div role="img" aria-label="${summary}">
@@ -39,6 +48,7 @@ export function lineChartHtml(
         <path class="values" d="M${path(points).join('L')}" />
         <path class="dots" d="${dots(runs.length > MAX_RUNS_WITH_DOTS ? points.slice(-1) : points)}" />
         <path class="over" d="${dots(points.filter(({ ms }) => ms > limitMs))}" />
+        ${columns}
       </svg>
       ${Number.isFinite(limitMs) ? html`<span class="tolerance" style="bottom:${percentOf(limitMs, topMs)}"><b>the gate allows ${time(limitMs)}</b></span>` : undefined}
       ${beganX === undefined ? undefined : html`<span class="began" style="right:${percentOf(runs.length - beganX, runs.length)}"><b>began</b></span>`}

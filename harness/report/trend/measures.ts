@@ -1,12 +1,14 @@
 // Extracts the measures by which runs are compared. Each measure is a time in milliseconds for one scenario, and smaller is better.
 import { resolveFormerName } from '../../domain/former-names.ts';
+import { failuresOf } from '../../judge/impact/failures.ts';
+import type { FailureResult } from '../../judge/impact/schema.ts';
 import {
   countsTowardsVerdict,
   type ProbeResult,
   type RunResultFile,
   type ScenarioResult,
 } from '../../judge/result.ts';
-import { disruptionsSinceFault } from '../../judge/results/outage-results.ts';
+import { outagesSinceFault } from '../../judge/results/outage-results.ts';
 import { openFindingsOf } from '../../judge/user-files/user-files.ts';
 import { HARM_BY_SUBJECT } from '../../judge/violations/schema.ts';
 import { isAccepted } from '../../judge/violations/violations.ts';
@@ -91,7 +93,7 @@ export interface TrendRun {
     /** Whether this result comes from a retry. */
     readonly retried: boolean;
     readonly measures: ScenarioMeasures;
-    readonly failures?: ScenarioResult['failures'];
+    readonly failures?: readonly FailureResult[] | undefined;
     readonly failedChecks?: readonly string[];
     /** The kinds of violations that are not accepted, such as "dns" or "no recovery of api". Absent if the result lists no violations. */
     readonly violations?: readonly string[] | undefined;
@@ -181,7 +183,7 @@ export function toTrendRun({
       verdict: scenario.verdict,
       retried: (scenario.attempt ?? 1) > 1,
       measures: extractScenarioMeasures(scenario),
-      failures: scenario.failures,
+      failures: failuresOf(scenario),
       failedChecks: scenario.checks
         .filter((check) => check.verdict === 'fail' && !check.accepted)
         .map(({ name }) => name),
@@ -216,7 +218,7 @@ function extractScenarioMeasures(scenario: ScenarioResult): ScenarioMeasures {
     };
   }
   const takeover = measureVipTakeover(scenario);
-  const sinceFault = disruptionsSinceFault(scenario);
+  const sinceFault = outagesSinceFault(scenario);
   // As for limits, an own probe that runs on a fault's target does not show whether the application works.
   const targets = scenario.faults.flatMap(({ target }) => target.split(','));
   const probes = scenario.probes.filter(

@@ -78,7 +78,11 @@ export function trendTable(rows: readonly TrendRow[], hasHistory: boolean): Repo
       hasHistory ? sparkline([...row.past, ...row.fresh]) : '',
       describePastMedian(row),
       formatRoundedTime(row.freshMedian),
-      row.state === 'worse' ? { text: 'worse', badge: 'fail' } : row.state,
+      row.state === 'worse'
+        ? { text: 'worse', badge: 'fail' }
+        : row.state === 'steady'
+          ? 'tolerated'
+          : row.state,
     ]),
   );
 }

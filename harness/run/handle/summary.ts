@@ -56,7 +56,7 @@ function violationLines(result: ScenarioResult): readonly string[] {
 /** Returns a text such as "orders: down for 7.1–7.3 s (Command timed out)". */
 function outageLine(
   { client, probe, outage, discarded, reason: doubt }: ClientImpact,
-  { disruptions = [] }: ScenarioResult,
+  { outages: disruptions }: ScenarioResult,
 ): string {
   if (!outage) return `${client}: ${discarded ? `not checked, because ${doubt}` : 'no outage'}`;
   const { reason } = disruptions.find((one) => one.probe === probe && one.startMs === outage.startMs) ?? {};

@@ -3,7 +3,7 @@ import type { Testbed } from '../../hosts/provider.ts';
 import type { FaultPrepared, JournalEvent, JournalWriter } from '../../record/events.ts';
 import { healFault } from '../../scenario/injections.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { asError } from '../../util/errors.ts';
+import { asError, FullDiskError } from '../../util/errors.ts';
 import { withTimeout } from '../../util/wait.ts';
 
 const HEAL_TIMEOUT_MS = 90_000;
@@ -44,5 +44,8 @@ export async function healRecordedFaults(
       errors.push(new Error(`${what} failed`, { cause: asError(thrown) }));
     }
   }
+  // A full disk keeps a healing only from being recorded.
+  const [first] = errors;
+  if (first && errors.every(({ cause }) => cause instanceof FullDiskError)) throw asError(first.cause);
   if (errors.length > 0) throw new AggregateError(errors, 'some faults could not be healed');
 }

@@ -60,5 +60,6 @@ test('synchronous replication loses none', async () => {
   ]).scenarios;
   const [, after] = scenario?.checks.find(({ name }) => name === 'your-checks')?.output ?? [];
   expect(after?.text).toMatch(/^0 of [1-9]\d+ acknowledged rows are missing/);
-  expect(scenario?.failures?.[0]?.application?.lowerMs, 'the fault hit the primary').toBeGreaterThan(10_000);
+  const client = scenario?.impact?.[0]?.clients.find(({ capability }) => capability === 'own');
+  expect(client?.outage?.lowerMs, 'the fault hit the primary').toBeGreaterThan(10_000);
 });

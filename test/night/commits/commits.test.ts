@@ -9,11 +9,10 @@ import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { COMMITS, REMOVED_ROLES, UNCHANGED } from './catalogue.ts';
 import { problemsOfJob } from './outcome.ts';
-import { checkOut, removeRole, shortJob } from './repository.ts';
+import { checkOut, removeRole } from './repository.ts';
 
 async function runJob(folder: string, scenario?: string): Promise<Ended> {
-  const { scenarios, flags } = shortJob();
-  const words = ['run', ...(scenario === undefined ? scenarios : [scenario]), ...flags];
+  const words = ['run', ...(scenario === undefined ? [] : [scenario])];
   process.chdir(folder);
   const ended = await startHoldfast(stateDirectory(), ...words, '--retries', '0', '--reports', 'reports')
     .ended;

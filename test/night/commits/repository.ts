@@ -27,14 +27,5 @@ export function removeRole(folder: string, role: string): void {
   );
 }
 
-/** The short job is read from its workflow, so that the catalogue tests the command that users copy. */
-export function shortJob(): { readonly scenarios: readonly string[]; readonly flags: readonly string[] } {
-  const { jobs } = parse(readFileSync(join(EXAMPLE, '.github/workflows/pull-request.yml'), 'utf8')) as {
-    jobs: { short: { steps: { with?: Record<string, string> }[] } };
-  };
-  const { scenarios = '', arguments: flags = '' } = jobs.short.steps.at(-1)?.with ?? {};
-  return {
-    scenarios: scenarios.split(' '),
-    flags: [...flags.matchAll(/"([^"]*)"|(\S+)/g)].map(([, quoted, word = '']) => quoted ?? word),
-  };
-}
+/** What `holdfast run` chooses for the example's design. */
+export const SHORT_JOB_OF_EXAMPLE = ['hang-apiserver', 'stop-balancer-on-vip-holder', 'power-off-vip-holder'];

@@ -1,6 +1,5 @@
 // Whether an engineer could use a verdict, and what it was based on.
 import { runResultSchema, type ScenarioResult } from '../../../harness/judge/result.ts';
-import { disruptionsOfResult } from '../../../harness/judge/results/outage-results.ts';
 import { formatRoundedTimeRange, formatRoundedTime, truncateMiddle } from '../../../harness/util/text.ts';
 import { unaccepted } from '../../support/verdicts.ts';
 
@@ -103,7 +102,7 @@ export function outcomeOf(result: ScenarioResult): readonly string[] {
   const { verdict, cleanliness, causes = [], checks, unavailable } = result;
   const measured = Object.entries(SHOWN).flatMap(([capability, label]) => {
     const probes = probesOf(result, capability);
-    const [longest] = disruptionsOfResult(result)
+    const [longest] = result.outages
       .filter(({ probe }) => probes.includes(probe))
       .toSorted((one, other) => other.lowerMs - one.lowerMs);
     if (longest) return `${label} down for ${formatRoundedTimeRange(longest.lowerMs, longest.upperMs)}`;

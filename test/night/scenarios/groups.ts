@@ -1,7 +1,7 @@
 // Every scenario, in groups that run on one lab.
 import { SUITES } from '../../../scenarios/suites.ts';
 import { NOT_RECORDED } from '../../no-lab/journals/not-recorded.ts';
-import type { Expected } from '../../support/verdicts.ts';
+import { type Expected, weakness } from '../../support/verdicts.ts';
 
 export interface Group extends Expected {
   readonly name: string;
@@ -59,6 +59,7 @@ export const GROUPS: readonly Group[] = [
     name: 'no-vip',
     scenarios: ['power-off-endpoint-host'],
     topology: `${import.meta.dirname}/layouts/no-vip.yaml`,
+    accept: weakness('endpoint-on-one-host', ['power-off-endpoint-host'], 'repair', 'the design has no VIP'),
     minutes: 3,
   },
   upgrade('upgrade-control-plane', 11),

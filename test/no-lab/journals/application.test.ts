@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { renderJunitXml } from '../../../harness/report/reporters/junit.ts';
 import { renderReportMarkdown } from '../../../harness/report/reporters/markdown.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
+import { toTrendRun } from '../../../harness/report/trend/measures.ts';
 import { reportOfText } from '../../fixtures/runs/record-of.ts';
 import { caseText } from './stored.ts';
 
@@ -40,8 +41,8 @@ test('without a probe, the column is about the pods of the application', () => {
     );
   const columnOf = (journal: string) => {
     const lines = journal.split('\n').filter((line) => line !== '' && !line.includes('"probe":"db-'));
-    return reportOfText(`${lines.map(withoutProbe).join('\n')}\n`).result.scenarios[0]?.failures?.[0]
-      ?.application;
+    const { result } = reportOfText(`${lines.map(withoutProbe).join('\n')}\n`);
+    return toTrendRun(result).scenarios[0]?.failures?.[0]?.application;
   };
   expect(columnOf(ROWS)).toMatchObject({ upperMs: 0, of: 'by ready pods' });
   const withOnePod = ROWS.replaceAll(/^.*"pod":"shop\/db-1".*\n/gm, '');

@@ -8,7 +8,8 @@ import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
 import { builtInWeaknessesOf } from '../../../harness/run/labs/built-in-weaknesses.ts';
 import { builtInScenarioNames } from '../../../harness/scenario/files.ts';
-import { weakness } from '../../support/verdicts.ts';
+import { GROUPS } from '../../night/scenarios/groups.ts';
+import { examine, weakness } from '../../support/verdicts.ts';
 import { failed } from './edits.ts';
 import { caseRecord, reportOfRecord } from './stored.ts';
 import { withLimit } from './worsen.ts';
@@ -79,4 +80,15 @@ test("they stay when a run is judged again with the user's new entries", () => {
     weakness('brief-takeover', ['*'], 5, reason),
   );
   expect(replaceUserWeaknesses([...before, ...BUILT_IN], now)).toEqual([...now, ...BUILT_IN]);
+});
+
+test('without a VIP, the loss of the host with the address of the API fails, with its cause', () => {
+  const record = caseRecord('endpoint-host-off');
+  expect(judgeScenario(record).verdict).toBe('fail');
+  expect(
+    examine(
+      record,
+      GROUPS.find(({ name }) => name === 'no-vip'),
+    ).problems,
+  ).toEqual([]);
 });

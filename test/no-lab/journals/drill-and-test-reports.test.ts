@@ -55,7 +55,7 @@ test('a failed test of an application has its title, its probe and its logs, and
     {
       result: 'fails',
       label: 'orders survive a partition of the primary',
-      figure: '“orders” down for at least 23 s',
+      figure: '“orders” down for 23 s, until the repair',
       limit: { text: 'your limit is 20 s' },
     },
   ]);

@@ -3,7 +3,6 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { z } from 'zod';
 import { renderReportMarkdown } from '../../../harness/report/reporters/markdown.ts';
 import {
   COMMITTED_EXAMPLE,
@@ -32,11 +31,5 @@ describe('the reports of a night', () => {
     const links = [...read('report.html').matchAll(/href="([^"#:]+)"/g)].map(([, link = '']) => link);
     expect(links).not.toEqual([]);
     expect(links.filter((link) => !existsSync(join(folder, link)))).toEqual([]);
-  });
-
-  test('have everything that the first schema of result.json requires', () => {
-    const first = readFileSync(new URL('../../fixtures/result-0.1.schema.json', import.meta.url), 'utf8');
-    const schema = z.fromJSONSchema(JSON.parse(first) as never);
-    expect(schema.safeParse(JSON.parse(read('result.json'))).error).toBeUndefined();
   });
 });

@@ -62,22 +62,23 @@ export function expectTrueFigures(record: ScenarioRecord, result: ScenarioResult
   };
   const isOfFailures = ({ probe }: { readonly probe: string }): boolean =>
     series.get(probe)?.definition.slowMs === undefined;
+  const streaks = [...series.values()].flatMap(({ definition: { name: probe }, outages }) =>
+    outages.map((one) => ({ ...one, probe })),
+  );
   const wrong = [
-    ...result.outages
+    ...streaks
       .filter(isOfFailures)
       .filter(({ probe, startMs, endMs, lowerMs, upperMs = Infinity, failures }) => {
         const [failedMs, failed] = seen(probe, startMs, endMs);
         return failed !== failures || lowerMs > failedMs + 0.001 || upperMs < failedMs - 0.001;
       }),
-    ...[...(result.stretches ?? []), ...(result.disruptions ?? [])]
-      .filter(isOfFailures)
-      .filter(({ probe, startMs, endMs, samples, failures }) => {
-        // Good samples can follow the last failure of an open disruption.
-        const own = series.get(probe)?.samples ?? [];
-        const untilMs = endMs ?? own[own.findLastIndex(({ ok }) => !ok) + 1]?.atMs;
-        const [, failed, all] = seen(probe, startMs, untilMs);
-        return failed !== failures || all !== samples;
-      }),
+    ...result.outages.filter(isOfFailures).filter(({ probe, startMs, endMs, samples, failures }) => {
+      // Good samples can follow the last failure of an open disruption.
+      const own = series.get(probe)?.samples ?? [];
+      const untilMs = endMs ?? own[own.findLastIndex(({ ok }) => !ok) + 1]?.atMs;
+      const [, failed, all] = seen(probe, startMs, untilMs);
+      return failed !== failures || all !== samples;
+    }),
     ...(result.promises ?? []).filter(({ probe, fromMs, untilMs, outage, verdict }) => {
       if (!outage) return false;
       const { timeoutMs = 0, intervalMs = 0 } = series.get(probe)?.definition ?? {};

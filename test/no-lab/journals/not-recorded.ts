@@ -4,4 +4,5 @@
 export const NOT_RECORDED: Readonly<Record<string, string>> = {
   'clock-step-on-standby': 'needs hosts with clocks of their own, which containers lack',
   'delay-on-etcd-leader': 'needs a kernel with netem',
+  'power-off-endpoint-host': 'fails on every design that it applies to; see cases/endpoint-host-off',
 };

@@ -50,8 +50,7 @@ test.each([
     const title = `orders survive a ${name.replace('-', ' ')} of the primary`;
     expect(result).toMatchObject({ verdict, title, about: 'application', findings: [] });
     expect(summarizeScenario(result)).toContain(`orders: down for ${length} (`);
-    const { lowerMs = NaN, upperMs = NaN } =
-      result.disruptions?.find(({ probe }) => probe === 'orders') ?? {};
+    const { lowerMs = NaN, upperMs = NaN } = result.outages.find(({ probe }) => probe === 'orders') ?? {};
     expect(loggedMs).toSatisfy((ms: number) => lowerMs <= ms && ms <= upperMs);
     expect(closestApplicationLogs(result, 20).map(({ container }) => container)).toContain('sentinel');
   },

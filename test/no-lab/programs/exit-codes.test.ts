@@ -50,7 +50,7 @@ function writeNight({ run, scenarios, ...rest }: RunResultFile, day: number, lon
     run: { ...run, id, startedAt: date.toISOString() },
     scenarios: scenarios.map((scenario) => ({
       ...scenario,
-      disruptions: scenario.disruptions?.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + longerMs })),
+      outages: scenario.outages.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + longerMs })),
     })),
   };
   mkdirSync(join(NIGHTS, id), { recursive: true });

@@ -28,7 +28,7 @@ function addNight(
   const run = { ...result.run, id, profile, startedAt: `2026-01-0${day}T02:00:00.000Z` };
   const scenarios = result.scenarios.map((one) => ({
     ...one,
-    disruptions: one.disruptions?.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + longerMs })),
+    outages: one.outages.map((outage) => ({ ...outage, lowerMs: outage.lowerMs + longerMs })),
     ...(failed && {
       verdict: 'fail',
       checks: [{ name: failed, verdict: 'fail', limit: '', explanation: '' }],

@@ -1,9 +1,8 @@
 // Builds the chart data of a scenario for the report page.
-import type { CheckResult } from '../../../judge/result.ts';
+import { type CheckResult, scenarioDisplayName } from '../../../judge/result.ts';
 import { probeSeriesOf } from '../../../judge/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { Chart, ChartLane, ChartRow } from '../../chart.ts';
-import { scenarioDisplayName } from '../digest.ts';
 import { timeAxisOf } from './axis.ts';
 import { clusterChangeLanes, clusterLanes } from './cluster-lanes.ts';
 import { unmetCheckLanes, powerAndSteadyStateLanes, injectionLanes } from './fault-lanes.ts';

@@ -97,11 +97,8 @@ function stackedBarsHtml(bars: Readonly<Record<string, readonly BarSegment[]>>):
     return html`<div class="soft">${label}: ${formatRoundedTime(total(parts))}</div>
       <div class="terms" role="img" aria-label="${label}: ${names.join(', ')}">
         ${parts.map(
-          ({ overran, ms: partMs }, index) =>
-            html`<span
-              class="${overran ? 'overran' : ''}"
-              style="flex-basis:${((100 * partMs) / wholeMs).toFixed(2)}%"
-              title="${names[index]}"
+          ({ ms: partMs }, index) =>
+            html`<span style="flex-basis:${((100 * partMs) / wholeMs).toFixed(2)}%" title="${names[index]}"
               >${names[index]}</span
             >`,
         )}

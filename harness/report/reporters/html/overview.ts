@@ -1,4 +1,5 @@
 // Renders the first screen of report.html. It needs no JavaScript.
+import type { RowResult } from '../../../judge/impact/trials.ts';
 import { axisTickTimes } from '../../page/view.ts';
 import {
   type Advice,
@@ -8,7 +9,6 @@ import {
   type OverviewRow,
   RESULT_WORDS,
   type RowGroup,
-  type RowResult,
   TONE_BY_RESULT,
   TONE_BY_STATUS,
 } from '../overview/overview.ts';

@@ -23,7 +23,7 @@ describe('report.html', () => {
 
   test('opens with a sentence, the four answers, a picture and the rows', () => {
     expect(first).toMatch(
-      /PASS Your cluster survived losing the active node; the API was down for 3\.4 s\. Cluster “seed”, .* What it survives This failure .* What that cost API down for 3\.4 s .* Since the last run .* Do first etcd with 2 members .* What happened: .* down for 3\.4 s .* Survives Active node: power off API down for 3\.4 s the design allows 4\.1 s /,
+      /PASS Losing the active node takes the API down for 3\.4 s, .* Cluster “seed”, .* What it survives This failure .* What that cost No pod could start for 12 s .* Since the last run .* Do first etcd with 2 members .* What happened: .* down for 3\.4 s .* Recovers Active node: power off API down for 3\.4 s the design allows 4\.1 s /,
     );
     expect(textOf(html)).toMatch(/VIP 10\.10\.102\.21 · keepalived control plane .* workers /);
     expect(html.match(/class="chart"/g)).toHaveLength(1);

@@ -49,7 +49,7 @@ const RUN_FILE_DESCRIPTIONS: readonly (readonly [file: string, what: string])[] 
   ['tolerance.md', 'the impact of each fault, beside what the design promises'],
   ['drill.md', 'the record of each drill, for an auditor'],
   ['scenarios.log', 'output printed by the scenarios'],
-  ['hosts/', 'logs of every host'],
+  ['../index.html', 'all runs, and their trend'],
 ];
 
 function otherFilesSection(files: readonly string[]): ReportBlock {
@@ -57,10 +57,10 @@ function otherFilesSection(files: readonly string[]): ReportBlock {
     'Other files of this run',
     tableBlock(
       ['file', 'content'],
-      RUN_FILE_DESCRIPTIONS.filter(([file]) => files.includes(file.replace('/', ''))).map(([file, what]) => [
-        { text: file, href: file },
-        what,
-      ]),
+      [
+        ...RUN_FILE_DESCRIPTIONS.filter(([file]) => files.includes(file)),
+        ...files.filter((file) => /^hosts\/.*\.log$/.test(file)).map((file) => [file, 'log'] as const),
+      ].map(([file, what]) => [{ text: file, href: file }, what]),
     ),
   );
 }

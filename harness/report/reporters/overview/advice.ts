@@ -3,6 +3,8 @@ import { mergeAndSortFindings } from '../../../domain/finding.ts';
 import type { ScenarioCause } from '../../../judge/causes/schema.ts';
 import { shortenExplanation } from '../../../judge/check.ts';
 import type { DrillResult } from '../../../judge/drill/schema.ts';
+import { isEndless } from '../../../judge/impact/losses.ts';
+import type { Trial } from '../../../judge/impact/trials.ts';
 import type { RunResultFile, ScenarioResult } from '../../../judge/result.ts';
 import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
@@ -16,8 +18,7 @@ import { adviceForSlowSetting } from '../sections/user-files.ts';
 import { violationsBySeverity } from '../worst-news.ts';
 import { type Advice, type FilePlace, NOTHING_TO_DO } from './overview.ts';
 import type { RunFacts } from './run-facts.ts';
-import type { Trial } from './trials.ts';
-import { isEndless, wordsOf } from './words.ts';
+import { wordsOf } from './words.ts';
 
 const MAX_PLACES = 2;
 

@@ -1,5 +1,7 @@
 // Answers three questions about a run: what the cluster survives, what that cost, and what has changed since the last run.
 import type { DrillResult } from '../../../judge/drill/schema.ts';
+import type { RowResult, Trial } from '../../../judge/impact/trials.ts';
+import type { TrialLoss } from '../../../judge/impact/worst-losses.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isUndecided } from '../../../judge/verdict.ts';
 import { capitalize, formatNameList, pluralize } from '../../../util/text.ts';
@@ -8,14 +10,13 @@ import { describeBeginning, describeRegression } from '../../trend/regression-wo
 import type { Regression } from '../../trend/summary.ts';
 import { drillLines } from '../drill-lines.ts';
 import { plainLabel } from './failure-names.ts';
-import { furtherCosts } from './further-costs.ts';
-import type { Answer, RowResult } from './overview.ts';
-import { describeViolation, limitOf, trialLabel } from './rows.ts';
+import type { Answer, OverviewRow } from './overview.ts';
+import { describeTwoHolders, describeViolation, limitOf, trialLabel } from './rows.ts';
 import type { RunFacts } from './run-facts.ts';
-import type { Trial } from './trials.ts';
-import { describeLoss, isEndless, plainLength, plainTime } from './words.ts';
+import { describeLoss, plainLength, plainTime } from './words.ts';
 
 const MAX_EXAMPLES = 2;
+const MAX_NAMED_LOSSES = 3;
 const MAX_LISTED_REGRESSIONS = 2;
 
 const ANSWER_FOR_ONE_FAILURE: Readonly<Record<RowResult, string>> = {
@@ -30,7 +31,7 @@ const COUNT_PHRASES: readonly (readonly [RowResult, one: string, several: string
   ['fails', 'fails', 'fail'],
   ['unclear', 'is unclear', 'are unclear'],
   ['weak', 'is a known weak spot', 'are known weak spots'],
-  ['recovers', 'needs a repair, as expected', 'need a repair, as expected'],
+  ['recovers', 'is over only after the repair', 'are over only after the repair'],
 ];
 
 function labelOf(trial: Trial, { report }: RunFacts): string {
@@ -50,7 +51,7 @@ export function whatItSurvives(facts: RunFacts, untried: number): Answer {
     const hasRunbook = first.result === 'recovers' && first.scenario.drill?.commands.length;
     const lead = hasRunbook
       ? 'This failure, with your runbook'
-      : ANSWER_FOR_ONE_FAILURE[isLost ? 'recovers' : first.result];
+      : ANSWER_FOR_ONE_FAILURE[first.lasting ? 'weak' : isLost ? 'recovers' : first.result];
     return { question, lead, lines: [`The run tried only ${labelOf(first, facts)}.`, ...predicted] };
   }
   const withResult = (wanted: RowResult): Trial[] => failures.filter(({ result }) => result === wanted);
@@ -78,65 +79,65 @@ export function whatItSurvives(facts: RunFacts, untried: number): Answer {
 
 export function whatItCost(facts: RunFacts): Answer {
   const question = 'What that cost';
-  const { trials, failures, losses } = facts;
-  const [worst] = losses;
-  const isSeveral = failures.length > 1;
-  const also = (text: string, trial: Trial): string =>
-    `Also, ${text}${isSeveral ? ` in ${labelOf(trial, facts)}` : ''}.`;
-  const further = furtherCosts(facts)
-    .slice(0, isSeveral ? 1 : 2)
-    .map(({ text, trial }) => also(text, trial));
+  const { trials, failures, losses, costliestDrill: drill } = facts;
+  const { worst } = losses;
   const damaged = trials.find(
     ({ violations, scenario }) => violations[0]?.harm === 'data' && !scenario.drill,
   );
   if (damaged?.violations[0]) {
     const lead = capitalize(describeViolation(damaged.violations[0], damaged));
-    const outage = worst
-      ? [also(describeLoss(worst.client, worst.cost, undefined, 'wasDown'), worst.trial)]
-      : [];
-    return { question, lead, tone: 'bad', lines: [...outage, ...further] };
+    return { question, lead, tone: 'bad', lines: furtherCosts(facts) };
   }
-  const { costliestDrill: drill } = facts;
   if (drill?.scenario.drill) return { question, ...costOfDrill(drill, drill.scenario.drill, facts) };
   if (!trials.some(({ loss }) => loss))
     return { question, lead: 'Unknown', lines: ['No outage could be measured.'] };
-  const lines = [...further, ...keptWrites(facts)];
+  const lines = [...furtherCosts(facts, worst), ...keptWrites(facts)];
   const unknown = trials.find(({ loss }) => loss?.client.discarded)?.loss?.client.reason;
   if (!worst && unknown !== undefined) return { question, lead: 'Unknown', lines: [`${unknown}.`, ...lines] };
-  if (!worst)
-    return {
-      question,
-      lead:
-        facts.isAboutApplication && trials.some(({ loss }) => loss?.client.capability === 'own')
-          ? 'No outage of your application'
-          : 'No API outage',
-      lines,
-    };
-  const limit = worst.client === worst.trial.loss?.client ? limitOf(worst.trial) : undefined;
-  const lead = capitalize(describeLoss(worst.client, worst.cost, limit?.ms));
+  const isOwn = facts.isAboutApplication && trials.some(({ loss }) => loss?.client.capability === 'own');
+  if (!worst) return { question, lead: isOwn ? 'No outage of your application' : 'No outage', lines };
+  const limit = limitBeside(worst);
   const remarks = [
-    ...(isSeveral
-      ? [
-          `that is the ${isEndless(worst.cost) ? 'worst' : 'longest'} ${worst.client.capability.startsWith('api') ? 'API ' : ''}outage, in ${labelOf(worst.trial, facts)}`,
-        ]
-      : []),
+    ...(failures.length > 1 ? [`that is the worst loss, in ${labelOf(worst.trial, facts)}`] : []),
     ...(limit?.ms === undefined ? [] : [limit.text]),
   ];
   const where = remarks.length > 0 ? [`${capitalize(remarks.join('; '))}.`] : [];
-  return { question, lead, lines: [...where, ...lines] };
+  return {
+    question,
+    lead: capitalize(describeLoss(worst.client, worst.cost, limit?.ms)),
+    lines: [...where, ...lines],
+  };
 }
 
-/** The three lines of a drill are its cost, whatever its result. */
+function limitBeside({ client, trial }: TrialLoss): OverviewRow['limit'] {
+  return client === trial.loss?.client ? limitOf(trial) : undefined;
+}
+
+/** @param named the loss that the answer has already */
+function furtherCosts(facts: RunFacts, named?: TrialLoss): string[] {
+  const { worst, ended, main, beneath, others, twoHolders } = facts.losses;
+  const also = (text: string, trial: Trial): string =>
+    `Also, ${text}${facts.failures.length > 1 ? ` in ${labelOf(trial, facts)}` : ''}.`;
+  const shown = [...new Set([worst, main, ended, beneath])].filter((one) => one !== undefined);
+  return [
+    ...[...shown, ...others.slice(0, Math.max(0, MAX_NAMED_LOSSES - shown.length))]
+      .filter((one) => one !== named)
+      .map(({ client, cost, trial }) => also(describeLoss(client, cost, undefined, 'wasDown'), trial)),
+    ...(twoHolders ? [also(describeTwoHolders(twoHolders.ms), twoHolders.trial)] : []),
+  ];
+}
+
+/** The three lines of a drill are its cost, whatever its result. Its row has the outage. */
 function costOfDrill(trial: Trial, drill: DrillResult, facts: RunFacts): Omit<Answer, 'question'> {
-  const { loss, result } = trial;
   const all = drillLines(drill).map(({ label, text }) => `${label}: ${spellOut(text)}.`);
   const which = facts.failures.length > 1 ? [`That is the drill ${trial.scenario.name}.`] : [];
-  if (!loss || !drill.recovery || result === 'unclear') return { lead: 'Unknown', lines: [...all, ...which] };
-  if (loss.cost.kind === 'no recovery') return { lead: 'No recovery', lines: [...all, ...which] };
-  const { userLimitMs: limitMs } = loss.client;
-  const limit = limitMs === undefined ? 'You have set no limit.' : `Your limit is ${plainTime(limitMs)}.`;
+  if (!drill.recovery || trial.result === 'unclear') return { lead: 'Unknown', lines: [...all, ...which] };
+  const { upperMs, limitMs } = drill.recovery;
+  if (upperMs === undefined) return { lead: 'No recovery', lines: [...all, ...which] };
+  const limit =
+    limitMs === undefined ? 'You have set no limit for that.' : `Your limit is ${plainTime(limitMs)}.`;
   return {
-    lead: `Time to recover: ${plainLength(loss.cost, limitMs)}`,
+    lead: `Time to recover: ${plainLength({ kind: 'outage', lowerMs: upperMs, upperMs }, limitMs)}`,
     lines: [limit, ...all.slice(1), ...which],
   };
 }
@@ -215,5 +216,7 @@ export function whatChanged(facts: RunFacts): Answer {
 function regressionLine(regression: Regression, facts: RunFacts): string {
   const trial = facts.trials.find(({ scenario }) => scenario.name === regression.scenario);
   const name = trial && labelOf(trial, facts);
+  if (!trial && regression.run !== facts.report.result.run.id)
+    return `Not tried again since the run ${regression.run}: ${describeRegression(regression)}.`;
   return `${capitalize(describeRegression(regression, name && ` in ${name}`, name))}.`;
 }

@@ -1,4 +1,6 @@
 // Words the one sentence about the cluster with which every report begins.
+import { hasOutage, isEndless, type Loss, neededRepair } from '../../../judge/impact/losses.ts';
+import { provesNothing, type Trial } from '../../../judge/impact/trials.ts';
 import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
 import { capitalize, pluralize, withoutFullStop } from '../../../util/text.ts';
@@ -6,19 +8,7 @@ import { describeRegression } from '../../trend/regression-words.ts';
 import { failureSubject } from './failure-names.ts';
 import { describeViolation, limitOf } from './rows.ts';
 import type { RunFacts } from './run-facts.ts';
-import { byLossSeverity, type Loss, provesNothing, type Trial } from './trials.ts';
-import {
-  describeDuration,
-  describeLoss,
-  hasOutage,
-  isCutShort,
-  isEndless,
-  plainLength,
-  plainTime,
-  shareOfRequests,
-  shownLengthMs,
-  wordsOf,
-} from './words.ts';
+import { describeDuration, describeLoss, plainTime, shareOfRequests, wordsOf } from './words.ts';
 
 export function runHeadline(facts: RunFacts): string {
   const { failures, report } = facts;
@@ -66,7 +56,12 @@ function describeDrill(trial: Trial, facts: RunFacts): string | undefined {
   if (isWhole === false) return `${start} ${back}, but the cluster is not whole`;
   if (trial.violations.some(({ harm }) => harm === 'data'))
     return `${start} ${back}, but ${loss?.writes ? lost : 'damaged data'}`;
-  return `${start} ${back}${limitOf(trial) ? `; ${limitOf(trial)?.text ?? ''}` : ', but the drill failed'}`;
+  const { limitMs = Infinity } = drill.recovery;
+  if (upperMs > limitMs) return `${start} ${back}; your limit is ${plainTime(limitMs)}`;
+  const limit = limitOf(trial);
+  if (!limit || !trial.loss) return `${start} ${back}, but the drill failed`;
+  const outage = describeLoss(trial.loss.client, trial.loss.cost, limit.ms, 'wasDown');
+  return `${start} ${back}, but ${outage}; ${limit.text}`;
 }
 
 function owner({ isAboutApplication }: RunFacts): string {
@@ -83,7 +78,7 @@ function subjectOf({ set, label, scenario }: Trial, { report }: RunFacts): strin
 }
 
 /** Returns a clause such as "losing HAProxy on the active node takes the API down until someone repairs it". */
-function describeHarm(trial: Trial, facts: RunFacts): string {
+function describeHarm(trial: Trial, facts: RunFacts, hasLimit = true): string {
   const { violations, loss } = trial;
   const subject = subjectOf(trial, facts);
   const [gravest] = violations;
@@ -93,9 +88,9 @@ function describeHarm(trial: Trial, facts: RunFacts): string {
     (gravest.disruption &&
       (gravest.harm === 'recovery' ? loss?.cost.kind === 'no recovery' : !gravest.summary));
   if (loss && hasOutage(loss.cost) && isInFigure) {
-    const limit = isEndless(loss.cost) ? undefined : limitOf(trial);
+    const limit = hasLimit && !isEndless(loss.cost) ? limitOf(trial) : undefined;
     const beside = limit ? `${limit.ms === undefined ? ',' : ';'} ${limit.text}` : '';
-    return `${subject} ${describeEffect(loss, limit?.ms)}${beside}`;
+    return `${subject} ${describeEffect(loss, trial, limit?.ms)}${beside}`;
   }
   if (!gravest) return `${subject} ${trial.result === 'fails' ? 'fails' : 'needs a repair'}`;
   if (gravest.subject === 'two holders' && gravest.measured)
@@ -109,12 +104,21 @@ function describeHarm(trial: Trial, facts: RunFacts): string {
   return `${subject} ${verbs[gravest.harm]}: ${withoutFullStop(describeViolation(gravest, trial))}`;
 }
 
-function describeEffect({ client, cost }: Loss, limitMs?: number): string {
+function describeEffect(
+  { client, cost }: Loss,
+  { set, violations: [gravest] }: Trial,
+  limitMs?: number,
+): string {
   const { kind, failedShare } = cost;
   const effect =
     failedShare === undefined ? wordsOf(client).effect : `makes ${shareOfRequests(failedShare, client)} fail`;
-  if (kind === 'no recovery') return `${effect}, and even the repair does not end that`;
-  if (isEndless(cost) && !isCutShort(client, cost)) return `${effect} until someone repairs it`;
+  if (kind === 'no recovery' && set?.repairMs !== undefined)
+    return `${effect}, and even the repair does not end that`;
+  // If only the return was late, the record does not show that the client needed the repair.
+  const isLateReturn = (gravest?.moment?.fromMs ?? -Infinity) >= (set?.repairMs ?? Infinity);
+  if (kind === 'until repair' && isLateReturn && cost.lowerMs > 0)
+    return `${effect} during the fault, and for ${plainTime(cost.lowerMs)} after the repair`;
+  if (kind !== 'no recovery' && neededRepair({ client, cost })) return `${effect} until someone repairs it`;
   return `${effect} ${describeDuration(client, cost, limitMs)}`;
 }
 
@@ -130,6 +134,7 @@ function problemBesideFailures(facts: RunFacts): string | undefined {
   if (result.cleanupFailures) return 'holdfast could not clean up';
   if (result.userFiles?.notChecked.length) return 'your files were not fully checked';
   if (!regression) return undefined;
+  if (regression.run !== result.run.id) return `in an earlier run, ${describeRegression(regression)}`;
   const trial = facts.trials.find(({ scenario }) => scenario.name === regression.scenario);
   const place = trial && facts.failures.length > 1 ? ` from ${subjectOf(trial, facts)}` : '';
   return regression.kind === 'time' && trial
@@ -142,6 +147,8 @@ function describeDoubt(unclear: readonly Trial[], facts: RunFacts): string {
   const who = owner(facts).toLowerCase();
   const survived = facts.failures.filter(({ result }) => result === 'survives').length;
   const what = first && unclear.length === 1 ? subjectOf(first, facts) : `${unclear.length} failures`;
+  if (survived === 0 && unclear.every(provesNothing))
+    return `${owner(facts)} broke no promise or limit, but this run does not prove that it survives ${what}`;
   if (survived === 0) return `This run cannot tell whether ${who} survives ${what}`;
   const rest = unclear.length === 1 ? what : `${unclear.length} more`;
   return `${owner(facts)} survived ${pluralize(survived, 'failure')}, but this run cannot tell whether it survives ${rest}`;
@@ -157,10 +164,16 @@ function describeSurvival(facts: RunFacts): string {
 }
 
 function describePass(facts: RunFacts): string {
-  const { failures, losses } = facts;
+  const { failures } = facts;
   const [first, ...others] = failures;
   const weak = failures.filter(({ result }) => result === 'weak');
   const [gravest] = weak.filter(({ set }) => set?.outcome !== 'impaired' || facts.isAboutApplication);
+  if (first?.lasting && first.loss && others.length === 0) {
+    const effects = [first.loss, ...(first.lasting.client === first.loss.client ? [] : [first.lasting])].map(
+      (one) => describeEffect(one, first),
+    );
+    return `${capitalize(subjectOf(first, facts))} ${effects.join(', and ')}; that breaks no promise or limit`;
+  }
   if (first && others.length === 0 && first.result !== 'survives') {
     const excuse = first.violations.some(isAccepted)
       ? '; this weak spot is accepted'
@@ -169,38 +182,25 @@ function describePass(facts: RunFacts): string {
         : first.loss?.client.capability === 'own'
           ? ', which no limit of yours forbids'
           : ', which the design allows';
-    return `${capitalize(describeHarm(first, facts)).replace(/[;,] (your limit|(\w+ than )?the design).*/, '')}${excuse}`;
+    return `${capitalize(describeHarm(first, facts, false))}${excuse}`;
   }
   if (gravest)
     return `${describeSurvival(facts)}, but has a known weak spot: ${describeHarm(gravest, facts)}`;
   const survived = failures.filter(({ result }) => result === 'survives').length;
-  if (survived === failures.length) return `${describeSurvival(facts)}${describeLongestOutage(facts)}`;
-  if (survived === 0) return `${owner(facts)} broke no promise or limit in ${failures.length} failures`;
-  const longest = losses.find(({ trial, cost }) => trial.result === 'survives' && !isEndless(cost));
-  const cost = longest
-    ? `, with at most ${plainTime(shownLengthMs(longest.cost))} of ${outageName(longest)}`
-    : '';
+  if (survived === failures.length) return `${describeSurvival(facts)}${describeWorstLoss(facts)}`;
   const rest = failures.length - survived;
-  return `${owner(facts)} survived ${survived} of ${failures.length} failures${cost}; the other ${rest === 1 ? 'one' : rest} broke no promise or limit`;
+  return survived === 0
+    ? `${owner(facts)} broke no promise or limit in ${failures.length} failures${describeWorstLoss(facts)}`
+    : `${owner(facts)} survived ${survived} of ${failures.length} failures, and the other ${rest === 1 ? 'one' : rest} broke no promise or limit${describeWorstLoss(facts)}`;
 }
 
-function outageName({ client }: Loss): string {
-  return client.capability === 'own' ? `outage of ${wordsOf(client).noun}` : 'API outage';
-}
-
-function describeLongestOutage(facts: RunFacts): string {
-  const shown = facts.failures.flatMap(({ loss }) => (loss && hasOutage(loss.cost) ? loss : []));
-  const longest = facts.losses.find(({ cost }) => !isEndless(cost));
-  if (!longest) {
-    const [other] = shown.toSorted(byLossSeverity);
-    return other ? `; ${describeLoss(other.client, other.cost, undefined, 'wasDown')}` : ' without an outage';
-  }
-  const { client, cost } = longest;
-  const isLongestOfAll =
-    client.capability !== 'own' && shown.every((one) => byLossSeverity(longest, one) <= 0);
-  const clause = describeLoss(client, cost, undefined, 'wasDown');
-  if (facts.failures.length === 1)
-    return `; ${facts.isAboutApplication ? clause.replace(/^your application/, 'it') : clause}`;
-  if (cost.failedShare !== undefined && isLongestOfAll) return `; at worst, ${clause}`;
-  return `; the longest ${isLongestOfAll ? 'outage' : outageName(longest)} was ${plainLength(cost)}`;
+function describeWorstLoss({ losses: { worst, main, beneath }, failures }: RunFacts): string {
+  if (!worst)
+    return beneath
+      ? `, although ${describeLoss(beneath.client, beneath.cost, undefined, 'wasDown')}`
+      : ' without an outage';
+  const clauses = [...new Set([main ?? worst, worst])].map(({ client, cost }) =>
+    describeLoss(client, cost, undefined, 'wasDown'),
+  );
+  return `; ${failures.length > 1 ? 'at worst, ' : ''}${clauses.join(', and ')}`;
 }

@@ -1,4 +1,5 @@
 // Defines the first screen of a report as plain data. The page, the terminal, report.md and notifications lay out the same overview.
+import type { RowResult } from '../../../judge/impact/trials.ts';
 import type { Verdict } from '../../../judge/verdict.ts';
 
 /** The result of the CI job. `worse` means that every scenario passed, but `holdfast trend --gate` fails. */
@@ -11,8 +12,7 @@ export const RESULT_WORDS = {
   weak: 'Weak spot',
   recovers: 'Recovers',
   survives: 'Survives',
-} as const;
-export type RowResult = keyof typeof RESULT_WORDS;
+} as const satisfies Record<RowResult, string>;
 
 export type Tone = 'good' | 'bad' | 'unsure' | 'plain';
 

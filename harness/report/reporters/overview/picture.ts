@@ -1,15 +1,14 @@
 // Builds the simplified timeline of one failure: what was broken, which node was active, and when the client was down.
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { disruptionsOfResult } from '../../../judge/results/outage-results.ts';
+import type { Loss } from '../../../judge/impact/losses.ts';
+import type { Trial } from '../../../judge/impact/trials.ts';
+import { scenarioDisplayName, type ScenarioResult } from '../../../judge/result.ts';
 import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
 import { pluralize } from '../../../util/text.ts';
 import type { Chart } from '../../chart.ts';
 import type { RunReport } from '../../report.ts';
-import { scenarioDisplayName } from '../digest.ts';
 import { plainLabel } from './failure-names.ts';
 import type { OverviewRow, Picture, PictureSpan } from './overview.ts';
 import { limitOf, trialLabel, trialLink } from './rows.ts';
-import type { Loss, Trial } from './trials.ts';
 import { describeDuration, wordsOf } from './words.ts';
 
 const MIN_PICTURE_MS = 8_000;
@@ -186,7 +185,7 @@ function clientSpans({ rows, originMs }: Chart, { scenario, probe, outage }: Pic
     else measured.push({ fromMs: fromMs + originMs, toMs: toMs + originMs, kind: 'works' });
   }
   const [startMs, endMs] = outage ? [outage.startMs, outage.startMs + outage.lowerMs] : [0, 0];
-  const others = disruptionsOfResult(scenario)
+  const others = scenario.outages
     .filter((one) => one.probe === probe && (one.startMs < startMs - 1 || one.startMs > endMs + 1))
     .map((one): PictureSpan => ({
       fromMs: one.startMs,

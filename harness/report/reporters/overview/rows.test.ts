@@ -5,6 +5,7 @@ import { changed, failed, isBetween } from '../../../../test/fixtures/runs/alter
 import { BAD_RUNS } from '../../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../../test/fixtures/runs/good-run.ts';
 import { reportOf, reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
+import { allTrials, worstOfEachFailure } from '../../../judge/impact/trials.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import type { JournalEvent } from '../../../record/events.ts';
 import type { RunReport } from '../../report.ts';
@@ -12,7 +13,6 @@ import { toTrendRun } from '../../trend/measures.ts';
 import { renderReportMarkdown } from '../markdown.ts';
 import { rowOfTrial, untriedWeakSpots } from './rows.ts';
 import { rowLine } from './text.ts';
-import { allTrials, worstOfEachFailure } from './trials.ts';
 
 const failuresOf = (results: readonly ScenarioResult[]) => worstOfEachFailure(allTrials(results));
 const textOf = (results: readonly ScenarioResult[]): string[] =>
@@ -33,9 +33,12 @@ function withoutWorker(node: string, untilMs = MOMENTS.healedMs + 2_000): readon
 }
 
 describe('a failure', () => {
-  test('is survived if the API was back before the fault was healed', () => {
+  test('is survived only if every client was back before the fault was healed', () => {
+    expect(textOf(stored('scenarios/power-off-vip-holder'))).toEqual([
+      'Survives – Active node: power off (API down for 3.5 s; the design allows 4.1 s)',
+    ]);
     expect(textOf(resultsOf(goodRun()))).toEqual([
-      'Survives – Active node: power off (API down for 3.4 s; the design allows 4.1 s)',
+      'Recovers – Active node: power off (API down for 3.4 s; the design allows 4.1 s; No pod could start for 12 s)',
     ]);
   });
 
@@ -156,7 +159,7 @@ test('the last run is the newest one that tried the same failure', () => {
   );
   expect(renderReportMarkdown(after(6_000))).toMatch(/^# PASS: [^]*Since the last run:\*\* No worse/);
   expect(renderReportMarkdown(after(2_000))).toMatch(
-    /^# WORSE: .* grew from 2 s to 6\.9 s[^]*\| Survives, but worse \|/,
+    /^# WORSE: .* grew from 2 s to 6\.9 s[^]*\| Recovers, but worse \|/,
   );
 });
 
@@ -181,7 +184,7 @@ test.each([
 });
 
 test('an outage that no limit judged has a row of its own only if it is much longer than the survived one', () => {
-  const good = resultsOf(goodRun());
+  const good = stored('scenarios/power-off-vip-holder');
   const beside = (lowerMs: number): string[] => {
     const unclear = allTrials(good).flatMap(({ loss, ...trial }) =>
       loss

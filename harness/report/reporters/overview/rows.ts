@@ -4,32 +4,20 @@ import { FULL_PROBE_PACE } from '../../../domain/pace.ts';
 import { shortenExplanation } from '../../../judge/check.ts';
 import { violationSubjectName } from '../../../judge/impact/clients.ts';
 import { classifyFault, failureLabel } from '../../../judge/impact/labels.ts';
+import { hasOutage, type Loss, lossOf, shownLengthMs, neededRepair } from '../../../judge/impact/losses.ts';
+import { provesNothing, type Trial, type ViolationWithScenario } from '../../../judge/impact/trials.ts';
+import { scenarioDisplayName } from '../../../judge/result.ts';
 import { isAboutApplication } from '../../../judge/violations/violations.ts';
 import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { capitalize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { scenarioDisplayName } from '../digest.ts';
 import { drillLines } from '../drill-lines.ts';
 import { toElementId } from '../sections/blocks.ts';
-import {
-  deduplicateViolations,
-  describeViolationAcceptance,
-  type ViolationWithScenario,
-} from '../worst-news.ts';
+import { deduplicateViolations, describeViolationAcceptance } from '../worst-news.ts';
 import { plainLabel } from './failure-names.ts';
 import type { OverviewRow } from './overview.ts';
-import { type Loss, lossOf, provesNothing, type Trial } from './trials.ts';
-import {
-  type Client,
-  describeLoss,
-  hasOutage,
-  isCutShort,
-  isEndless,
-  plainTime,
-  shownLengthMs,
-  withoutIds,
-} from './words.ts';
+import { type Client, describeLoss, plainTime, withoutIds } from './words.ts';
 
 /** The details of the scenario have the other violations. */
 const MAX_VIOLATIONS_PER_ROW = 3;
@@ -76,7 +64,7 @@ function describeFigure({ client, cost }: Loss, { violations }: Trial, limitMs: 
 }
 
 export function barOf({ client, cost }: { client: Client; cost: Loss['cost'] }): OverviewRow['bar'] {
-  const ms = isEndless(cost) && !isCutShort(client, cost) ? Infinity : shownLengthMs(cost);
+  const ms = neededRepair({ client, cost }) ? Infinity : shownLengthMs(cost);
   return hasOutage(cost) ? { ms, isPartial: cost.failedShare !== undefined } : undefined;
 }
 
@@ -89,10 +77,10 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
   const isUsersBroken = own.some(({ check, measured }) => check === 'limits-kept' && measured);
   if (
     userLimitMs !== undefined &&
-    (isUsersBroken || violations.length === 0 || (scenario.drill && cost.lowerMs > userLimitMs))
+    (isUsersBroken || (violations.length === 0 && (client.outage?.lowerMs ?? 0) <= userLimitMs))
   )
     return { text: `your limit is ${plainTime(userLimitMs)}`, ms: userLimitMs };
-  if (scenario.drill || (isEndless(cost) && !isCutShort(client, cost)) || !hasOutage(cost)) return undefined;
+  if (scenario.drill || neededRepair(loss) || !hasOutage(cost)) return undefined;
   const { limitMs, judged, lowerMs } = cost;
   const isBroken = own.some(({ measured }) => measured);
   if (violations.length > 0 && !isBroken) return undefined;
@@ -106,11 +94,9 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
 }
 
 function reasonsOf(trial: Trial): string[] {
-  const { result, because, violations, scenario } = trial;
+  const { result, because, violations, scenario, loss, lasting } = trial;
   if (scenario.drill && result !== 'unclear')
-    return drillLines(scenario.drill)
-      .slice(trial.loss ? 1 : 0)
-      .map(({ label, text }) => `${label}: ${text}`);
+    return drillLines(scenario.drill).map(({ label, text }) => `${label}: ${text}`);
   if (provesNothing(trial))
     return [
       because === undefined ? 'Repaired too early to tell' : 'No promise or limit applies to this failure',
@@ -118,7 +104,9 @@ function reasonsOf(trial: Trial): string[] {
   const hasReason = result === 'unclear' || (violations.length === 0 && result !== 'survives');
   const reason = hasReason && result !== 'recovers' && because ? [withoutIds(because, scenario)] : [];
   const acceptances = violations.flatMap((one) => describeViolationAcceptance(one) ?? []).slice(0, 1);
-  return [...reason, ...violationNotes(trial), ...acceptances].map((note) =>
+  const other =
+    lasting && lasting.client !== loss?.client ? [describeLoss(lasting.client, lasting.cost)] : [];
+  return [...reason, ...other, ...violationNotes(trial), ...acceptances].map((note) =>
     /^(the|an?|it|no|two|half|most|three|accepted|your|writes|writing|reading|watching|sample|requests) /.test(
       note,
     )

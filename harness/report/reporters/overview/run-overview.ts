@@ -2,6 +2,8 @@
 import { awaitsProvision } from '../../../domain/topology/provision.ts';
 import { describeOwners } from '../../../domain/topology/owners.ts';
 import { describeCommandEnd } from '../../../judge/drill/view.ts';
+import { hasOutage } from '../../../judge/impact/losses.ts';
+import type { Trial } from '../../../judge/impact/trials.ts';
 import { exitCodeOf } from '../../../judge/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatIsoToMinute, pluralize } from '../../../util/text.ts';
@@ -19,8 +21,6 @@ import type { Advice, FilePlace, JobStatus, Overview, OverviewRow, RowGroup } fr
 import { pictureOfTrial } from './picture.ts';
 import { rowOfTrial, untriedWeakSpots } from './rows.ts';
 import { collectRunFacts, type RunFacts } from './run-facts.ts';
-import type { Trial } from './trials.ts';
-import { isEndless } from './words.ts';
 
 /** If fewer rows than this need attention, the costliest passes fill the table. */
 const MIN_VISIBLE_ROWS = 5;
@@ -40,7 +40,7 @@ export function runOverview(report: RunReport): Overview {
   const urgent = failures.filter((one) => !passes.includes(one));
   const room = passes.length === 1 ? 1 : Math.max(0, MIN_VISIBLE_ROWS - urgent.length);
   const filling = passes
-    .filter(({ result }) => result === 'survives' || passes.length <= room)
+    .filter(({ result, lasting }) => result === 'survives' || lasting !== undefined || passes.length <= room)
     .slice(0, room);
   const folded = passes.filter((one) => !filling.includes(one) && passes.length > 1);
   const groups = groupsByCause(
@@ -203,11 +203,12 @@ function pictureOfWorst(facts: RunFacts): Overview['picture'] {
     ['The worst failure', measured.find(({ scenario }) => scenario.verdict !== 'pass')],
     ['What has become worse', measured.find((one) => isWorse(one, facts))],
     ['The weak spot', measured.find(({ set, result }) => set?.outcome === 'weakness' && result === 'weak')],
-    [losses[0] && isEndless(losses[0].cost) ? 'The worst outage' : 'The longest outage', losses[0]?.trial],
+    ['The failure with the worst loss', losses.worst?.trial],
     ['One of the failures', measured[0]],
   ];
   const [caption = '', trial] = candidates.find(([, one]) => one) ?? [];
-  const loss = trial === losses[0]?.trial && trial?.result === 'survives' ? losses[0] : trial?.loss;
+  const loss =
+    trial?.loss && (hasOutage(trial.loss.cost) || trial !== losses.worst?.trial) ? trial.loss : losses.worst;
   return (
     trial && loss && pictureOfTrial(failures.length > 1 ? caption : 'What happened', trial, loss, report)
   );

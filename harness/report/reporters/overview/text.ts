@@ -1,9 +1,9 @@
 // Words the parts of an overview as lines of plain text, for the terminal, notifications and JUnit.
+import { allTrials, worstOfEachFailure } from '../../../judge/impact/trials.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { isAccepted } from '../../../judge/violations/violations.ts';
 import { type Advice, type Answer, type Overview, type OverviewRow, RESULT_WORDS } from './overview.ts';
 import { describeViolation, rowOfTrial } from './rows.ts';
-import { allTrials, worstOfEachFailure } from './trials.ts';
 import { describeLoss } from './words.ts';
 
 export const DO_FIRST = 'Do first';

@@ -1,11 +1,12 @@
 // Plain phrases for what clients lost. The first screen uses them in place of ranges, percentages and the IDs of probes.
 import { clientCapabilityOf, OPEN_CONNECTIONS } from '../../../judge/impact/clients.ts';
+import { hasOutage, isEndless, shownLengthMs } from '../../../judge/impact/losses.ts';
 import type { ClientImpact, FailureCost } from '../../../judge/impact/schema.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 
 export type Client = Pick<ClientImpact, 'discarded' | 'client' | 'capability' | 'probe'> &
-  Partial<Pick<ClientImpact, 'outcome'>>;
+  Partial<Pick<ClientImpact, 'outcome' | 'outage'>>;
 
 interface ClientWords {
   /** A short name, for a lane or the start of a phrase. */
@@ -103,16 +104,6 @@ export function plainTime(ms: number): string {
   return formatRoundedTime(Math.max(ms, 60_000)).replace(/ 0 (s|min)$/, '');
 }
 
-/** Bounds that differ by more than this are too far apart for the lower one to stand for the outage. */
-const MAX_HIDDEN_UNCERTAINTY_MS = 2000;
-
-/** Returns the one length that a reader sees. It is the lower bound, which limits and the trend use too, unless that would mislead. */
-export function shownLengthMs({ lowerMs, upperMs = lowerMs }: FailureCost): number {
-  return lowerMs === 0 || upperMs - lowerMs > Math.max(MAX_HIDDEN_UNCERTAINTY_MS, lowerMs / 2)
-    ? upperMs
-    : lowerMs;
-}
-
 /** @param limitMs the limit that stands beside the length, which must not look equal to it if it is broken */
 export function plainLength(cost: FailureCost, limitMs?: number): string {
   const ms = shownLengthMs(cost);
@@ -120,23 +111,6 @@ export function plainLength(cost: FailureCost, limitMs?: number): string {
   if (ms > cost.lowerMs) return `at most ${time}`;
   if (limitMs !== undefined && ms > limitMs && time === plainTime(limitMs)) return `just over ${time}`;
   return cost.upperMs === undefined ? `at least ${time}` : time;
-}
-
-export function hasOutage({ kind, upperMs }: FailureCost): boolean {
-  return kind !== 'outage' || upperMs !== 0;
-}
-
-/** Whether the outage has no length of its own, because only the repair ended it, or nothing did. */
-export function isEndless({ kind, lastsUntilRepair }: FailureCost): boolean {
-  return kind === 'until repair' || kind === 'no recovery' || lastsUntilRepair === true;
-}
-
-/** A share of requests that has failed for this long is not waiting for a failover. */
-const MIN_LASTING_OUTAGE_MS = 60_000;
-
-/** Whether the repair ended a partial outage that had broken its limit, but might soon have ended by itself. Its length is then the news. */
-export function isCutShort({ outcome }: Client, { lastsUntilRepair, lowerMs }: FailureCost): boolean {
-  return lastsUntilRepair === true && outcome === 'fails' && lowerMs < MIN_LASTING_OUTAGE_MS;
 }
 
 /**
@@ -161,7 +135,11 @@ export function describeLoss(
 
 /** Returns a phrase such as "for 3.5 s" or "until the repair". */
 export function describeDuration(client: Client, cost: FailureCost, limitMs?: number): string {
-  if (isCutShort(client, cost)) return `for ${plainLength(cost, limitMs)}, until the repair`;
+  const { outage } = client;
+  const isExact = shownLengthMs({ ...cost, upperMs: outage?.upperMs }) === cost.lowerMs;
+  if (outage?.isCutOff) return `for ${plainLength(cost, limitMs)}, until the run ended`;
+  if (outage?.end === 'with the repair' && cost.kind !== 'until repair')
+    return `for ${plainLength({ ...cost, upperMs: isExact ? outage.upperMs : undefined }, limitMs)}, until the repair`;
   if (isEndless(cost)) return cost.kind === 'no recovery' ? 'with no recovery' : 'until the repair';
   return `for ${plainLength(cost, limitMs)}${cost.kind === 'after repair' ? ' after the repair' : ''}`;
 }

@@ -39,7 +39,6 @@ export interface LogBlock {
 export interface BarSegment {
   readonly name: string;
   readonly ms: number;
-  readonly overran?: boolean;
 }
 
 export interface SectionBlock {

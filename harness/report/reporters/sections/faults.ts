@@ -1,21 +1,17 @@
 // Builds the opening of a report for `holdfast run`: the overview, what it must not hide, and the evidence behind it.
 import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result.ts';
-import { formatRoundedTime } from '../../../util/text.ts';
-import type { RunReport, ScenarioReport } from '../../report.ts';
-import { measureVipTakeover, reproduceCommand } from '../digest.ts';
+import type { RunReport } from '../../report.ts';
+import { reproduceCommand } from '../digest.ts';
 import { runGanttDiagram, topologyDiagram } from '../mermaid.ts';
 import { runOverview } from '../overview/run-overview.ts';
-import { TOLERANCE_COLUMNS, toleranceCells } from '../tolerance.ts';
 import {
   appendixSection,
   codeBlock,
   factsBlock,
   foldedSection,
-  paragraphBlock,
-  type ReportBlock,
   type ReportOpening,
   type SectionBlock,
-  tableBlock,
+  type ReportBlock,
 } from './blocks.ts';
 import { briefReportBlocks, runWarnings } from './brief.ts';
 import { bystanderFacts } from './bystanders.ts';
@@ -26,7 +22,6 @@ import { observationsSection } from './findings.ts';
 import { lastRunSection } from './last-run.ts';
 import { applicationLogExcerpt } from './logs.ts';
 import { caveatFacts, notJudgedFacts } from './not-judged.ts';
-import { scenarioLink } from './scenario.ts';
 import { userFilesSection } from './user-files.ts';
 
 const LOG_LINES = 12;
@@ -55,7 +50,6 @@ export function runReportOpening(report: RunReport, shared: readonly string[]): 
       foldedSection('What workloads lost', bystanderFacts(results)),
       lastRunSection(report),
       ...observationsSection(results, shared),
-      ...(counting.length > 1 ? [allScenariosAppendix(counting)] : []),
     ],
     seed: String(result.run.seed),
     appendices: [
@@ -79,39 +73,4 @@ function unavailableScenarioFacts(results: readonly ScenarioResult[]): ReportBlo
     unavailable === undefined ? [] : `${title}: ${unavailable}`,
   );
   return factsBlock(['Unavailable here', ...new Set(lines)]);
-}
-
-function allScenariosAppendix(scenarios: readonly ScenarioReport[]): SectionBlock {
-  return appendixSection(
-    'All scenarios in one table',
-    paragraphBlock({
-      text: 'Takeover time and longest outages [expected]. API read: reads that need an etcd quorum. Service: the node with the longest outage.',
-      tone: 'soft',
-    }),
-    toleranceTable(scenarios),
-  );
-}
-
-/** Builds the tolerance matrix, with the verdict and cleanliness of each scenario. */
-export function toleranceTable(scenarios: readonly ScenarioReport[]): ReportBlock {
-  return tableBlock(
-    ['scenario', 'verdict', 'cluster', 'takeover', ...Object.keys(TOLERANCE_COLUMNS)],
-    scenarios.map((scenario) => {
-      const { verdict, cleanliness } = scenario.result;
-      const takeover = measureVipTakeover(scenario.result);
-      return [
-        scenarioLink(scenario.result),
-        { text: verdict, badge: verdict },
-        { text: cleanliness, badge: cleanliness },
-        takeover
-          ? {
-              text: formatRoundedTime(takeover.ms),
-              note:
-                takeover.allowedMs === undefined ? undefined : `≤ ${formatRoundedTime(takeover.allowedMs)}`,
-            }
-          : '–',
-        ...toleranceCells(scenario.result, scenario.isVipMonitored),
-      ];
-    }),
-  );
 }

@@ -1,8 +1,6 @@
 // Describes the interruptions that clients saw. Outages of several probes with the same cause count as one interruption.
 import { clientCapabilityOf } from '../../../judge/impact/clients.ts';
-import type { DisruptionResult } from '../../../judge/outage-schema.ts';
 import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
-import { disruptionsOfResult } from '../../../judge/results/outage-results.ts';
 import { longestOutageOf } from '../../../judge/timelines/series.ts';
 import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
 import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
@@ -42,7 +40,7 @@ const POD_PROBE_OUTAGE_TEXTS = [
 /** Wrong credentials, missing rights, and throttling. */
 const REJECTIONS: readonly (number | undefined)[] = [401, 403, 429];
 
-export interface ClientInterruption extends DisruptionResult {
+export interface ClientInterruption extends OutageResult {
   /** A description such as "the API was down" or "pods on cp-1 could not reach the API". */
   readonly what: string;
   /** The description without node names, by which interruptions are grouped. */
@@ -57,7 +55,7 @@ export interface ClientInterruption extends DisruptionResult {
  */
 export function findClientInterruptions(result: ScenarioResult): ClientInterruption[] {
   const { probes } = result;
-  const outages = disruptionsOfResult(result);
+  const outages = result.outages;
   const found: ClientInterruption[] = [];
   for (const [isIncluded, what] of OUTAGE_TEXT_BY_PROBE) {
     const names = probes.filter(isIncluded).map(({ name }) => name);
@@ -95,12 +93,12 @@ export function findClientInterruptions(result: ScenarioResult): ClientInterrupt
 
 /** Groups the outages that pods on different nodes saw at about the same time. The longest outage represents each group. */
 function interruptionsSeenByPods(
-  outages: readonly DisruptionResult[],
+  outages: readonly OutageResult[],
   probes: readonly ProbeResult[],
   what: string,
 ): ClientInterruption[] {
   const nodeOf = new Map(probes.map(({ name, host, from = host }) => [name, from]));
-  const groups: DisruptionResult[][] = [];
+  const groups: OutageResult[][] = [];
   let untilMs = -Infinity;
   for (const outage of outages.toSorted((one, other) => one.startMs - other.startMs)) {
     if (!nodeOf.has(outage.probe)) continue;
@@ -129,7 +127,7 @@ function interruptionsSeenByPods(
 /**
  * Replaces "was down" with a more precise phrase if the API only timed out or rejected requests, because it is then not known to be down.
  */
-function refineOutageText(otherwise: string, outage: DisruptionResult): string {
+function refineOutageText(otherwise: string, outage: OutageResult): string {
   const { failureKind, failureKinds = [], status } = outage;
   if (failureKind === 'timeout' && status === undefined && !failureKinds.includes('refused'))
     return 'the API did not answer';

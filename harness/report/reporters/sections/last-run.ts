@@ -1,9 +1,8 @@
 // Builds the table that shows each outage beside that of the last run that tried the same failure.
 import { mostSevereOutage } from '../../../judge/impact/failures.ts';
 import type { FailureCost } from '../../../judge/impact/schema.ts';
-import { countsTowardsVerdict } from '../../../judge/result.ts';
 import type { RunReport } from '../../report.ts';
-import type { TrendRun } from '../../trend/measures.ts';
+import { toTrendRun, type TrendRun } from '../../trend/measures.ts';
 import { describeClientOutage } from '../outage-text.ts';
 import { plainLabel } from '../overview/failure-names.ts';
 import { appendixSection, type SectionBlock, tableBlock } from './blocks.ts';
@@ -11,7 +10,7 @@ import { appendixSection, type SectionBlock, tableBlock } from './blocks.ts';
 type ScenariosOfRun = readonly Pick<TrendRun['scenarios'][number], 'verdict' | 'failures'>[];
 
 export function lastRunSection({ result, earlier = [], topology }: RunReport): SectionBlock {
-  const now = result.scenarios.filter(countsTowardsVerdict);
+  const now = toTrendRun(result).scenarios;
   const labels = new Set(now.flatMap(({ failures = [] }) => failures.map(({ label }) => label)));
   const rows = [...labels].flatMap((label) => {
     const before = earlier.map(({ scenarios }) => worstOutages(scenarios, label)).find(Boolean);

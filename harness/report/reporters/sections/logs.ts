@@ -1,11 +1,11 @@
 // Builds the blocks that show what the cluster's programs logged during a scenario that did not pass.
 import { closestApplicationLogs } from '../../../judge/application-logs.ts';
+import { allTrials } from '../../../judge/impact/trials.ts';
 import { linesClosestToKeyEvents } from '../../../judge/log-lines.ts';
 import type { ScenarioResult } from '../../../judge/result.ts';
 import { truncateMiddle } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import { formatScenarioTime, scenarioTitle } from '../digest.ts';
-import { allTrials } from '../overview/trials.ts';
 import { appendixSection, type ReportBlock, codeBlock, sectionBlock, type SectionBlock } from './blocks.ts';
 
 /** The total number of log lines in all excerpts of a report, which must fit into a pull-request comment. */

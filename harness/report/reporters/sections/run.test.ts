@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
 import { storedText } from '../../../../test/no-lab/journals/stored.ts';
 import type { RunReport } from '../../report.ts';
-import { renderReportMarkdown } from '../markdown.ts';
+import { renderReportMarkdown, renderToleranceMarkdown } from '../markdown.ts';
 
 /** As if the recorded scenarios had been one run. */
 function reportOfAll(first: string, ...others: readonly string[]): RunReport {
@@ -23,7 +23,6 @@ test('a takeover that passed is not shown over a limit', () => {
   );
   const unjudged = renderReportMarkdown(reportOfAll('slow-disk-of-etcd-leader'));
   expect(unjudged).toMatch(/VIP takeover:.* after the fault$/m);
-  expect(unjudged).toContain('They did not judge this takeover.');
 });
 
 test('a failover that was neither due nor seen has no steps', () => {
@@ -33,13 +32,11 @@ test('a failover that was neither due nor seen has no steps', () => {
 });
 
 test('many short gaps weigh more than the longest of them', () => {
-  const markdown = renderReportMarkdown(
-    reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder'),
+  const report = reportOfAll('packet-loss-on-vip-holder', 'cpu-overload-on-vip-holder');
+  expect(renderReportMarkdown(report)).toMatch(
+    /^\| Weak spot \| Active node: packet loss .* \| A third of API requests failed for 12 s, until/m,
   );
-  expect(markdown).toMatch(
-    /^\| Weak spot \| Active node: packet loss .* \| A third of API requests failed until/m,
-  );
-  expect(markdown).toMatch(/^\| packet-loss-on-vip-holder .* \d+ % failed for /m);
+  expect(renderToleranceMarkdown(report)).toMatch(/^\| packet-loss-on-vip-holder .* \d+ % failed for /m);
 });
 
 test('a check shows an exact value as such', () => {

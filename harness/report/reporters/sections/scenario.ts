@@ -1,9 +1,10 @@
 // Builds the report section of one scenario.
-import type {
-  FailoverDecomposition,
-  ProbeResult,
-  ProbeWindow,
-  ScenarioResult,
+import {
+  type FailoverDecomposition,
+  type ProbeResult,
+  type ProbeWindow,
+  scenarioDisplayName,
+  type ScenarioResult,
 } from '../../../judge/result.ts';
 import {
   pluralize,
@@ -17,7 +18,6 @@ import {
   clientLossLines,
   faultSummary,
   hasSubstantiveChecks,
-  scenarioDisplayName,
   scenarioTitle,
   describeNotJudged,
   formatScenarioTime,
@@ -149,47 +149,39 @@ function failoverStepsSections(result: ScenarioResult): SectionBlock[] {
   const { decomposition, budget, verdict } = result;
   const takeover = measureVipTakeover(result);
   if (!decomposition || (verdict === 'pass' && !takeover)) return [];
-  const isUnbound = budget && takeover && takeover.allowedMs === undefined;
-  const { terms, overrun } = decomposition;
+  const { terms } = decomposition;
   const since = (time: (typeof terms)[number]['sinceFault'], otherwise: string): string =>
     time ? formatRoundedTimeRange(time.lowerMs, time.upperMs) : otherwise;
-  const rows = terms.map(({ name, sinceFault, sincePrevious, allowedMs, overran, detail }) => [
+  const rows = terms.map(({ name, sinceFault, sincePrevious, detail }) => [
     name,
     since(sinceFault, 'not seen'),
     since(sincePrevious, '–'),
-    overran
-      ? { text: `over ${formatRoundedTime(allowedMs ?? 0)}`, badge: 'fail' as const }
-      : allowedMs === undefined
-        ? '–'
-        : formatRoundedTime(allowedMs),
     detail,
   ]);
+  const measured = stepsUntilClientsRecover(decomposition);
+  const promised = budget &&
+    takeover?.allowedMs !== undefined && { 'promised for the takeover': budget.terms };
   return [
     sectionBlock(
       'Failover step by step',
-      ...(isUnbound
-        ? [
-            paragraphBlock(
-              'These promises are those of a sudden loss of the holder. They did not judge this takeover.',
-            ),
-          ]
-        : []),
-      ...(overrun === undefined ? [] : [paragraphBlock(`Furthest over its promise: ${overrun}.`)]),
-      {
-        kind: 'bars',
-        bars: { measured: stepsUntilClientsRecover(decomposition), limit: budget?.terms ?? [] },
-      },
-      tableBlock(['step', 'since the fault', 'since the previous step', 'promise', ''], rows, true),
+      ...(measured ? [{ kind: 'bars', bars: { measured, ...promised } } as const] : []),
+      tableBlock(['step', 'since the fault', 'since the previous step', ''], rows, true),
     ),
   ];
 }
 
-/** Returns the failover steps up to the recovery of clients. Later steps take minutes and would dwarf the others in the bar. */
-function stepsUntilClientsRecover({ terms }: FailoverDecomposition): BarSegment[] {
-  const seen = terms.filter(({ sincePrevious }) => sincePrevious);
-  return seen
-    .slice(0, Math.max(1, seen.findIndex(({ client }) => client) + 1))
-    .map(({ name, sincePrevious, overran }) => ({ name, ms: sincePrevious?.lowerMs ?? 0, overran }));
+/**
+ * Returns the failover steps up to the recovery of clients, or undefined if one of them never happened. Later steps take minutes and would
+ * dwarf the others in the bar.
+ */
+function stepsUntilClientsRecover({ terms }: FailoverDecomposition): BarSegment[] | undefined {
+  const seen = terms.flatMap(({ name, client, sincePrevious }) =>
+    sincePrevious ? { name, client, ...sincePrevious } : [],
+  );
+  const steps = seen.slice(0, Math.max(1, seen.findIndex(({ client }) => client) + 1));
+  return steps.length > 0 && steps.every(({ upperMs }) => upperMs !== undefined)
+    ? steps.map(({ name, lowerMs }) => ({ name, ms: lowerMs }))
+    : undefined;
 }
 
 function evidenceTable({ faults }: ScenarioResult): ReportBlock {

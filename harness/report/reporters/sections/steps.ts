@@ -1,6 +1,5 @@
 // Builds the table of the steps of a change, with the outages in each step. An outage belongs to the step in which it began.
-import type { DisruptionResult } from '../../../judge/outage-schema.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import type { OutageResult, ScenarioResult } from '../../../judge/result.ts';
 import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { pluralize, formatRoundedTimeRange, formatRoundedTime } from '../../../util/text.ts';
@@ -72,7 +71,7 @@ function stepTable(result: ScenarioResult, steps: readonly ReportedChangeStep[])
   return tableBlock(['step', 'duration', 'outages that began in it'], rows);
 }
 
-function describeOutagesInStep(kind: string, outages: readonly DisruptionResult[]): string {
+function describeOutagesInStep(kind: string, outages: readonly OutageResult[]): string {
   const lowerMs = outages.reduce((sum, one) => sum + one.lowerMs, 0);
   const isOpen = outages.some(({ upperMs }) => upperMs === undefined);
   const upperMs = isOpen ? undefined : outages.reduce((sum, one) => sum + (one.upperMs ?? 0), 0);

@@ -72,7 +72,7 @@ test('a weakness may last until the repair, but not long after it', () => {
 
 test('a run without a valid result has no usable verdict', () => {
   expect(resultsIn('')).toBe('the run did not start');
-  expect(resultsIn('{ "schemaVersion": 1 }')).toMatch(/^result.json does not match its schema at run: /);
+  expect(resultsIn('{ "schemaVersion": 2 }')).toMatch(/^result.json does not match its schema at run: /);
 });
 
 test('only a scenario that an earlier one has held up is run again', () => {

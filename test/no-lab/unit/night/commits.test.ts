@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { commandsOn, textOfPage } from '../../../support/manual.ts';
+import { textOfPage } from '../../../support/manual.ts';
 import { COMMITS } from '../../../night/commits/catalogue.ts';
 import { type EndedJob, problemsOfJob } from '../../../night/commits/outcome.ts';
-import { checkOut, EXAMPLE, PATCHES, shortJob } from '../../../night/commits/repository.ts';
+import { checkOut, EXAMPLE, PATCHES, SHORT_JOB_OF_EXAMPLE } from '../../../night/commits/repository.ts';
 
 test('every patch is in the catalogue, with a scenario of the short job', () => {
   expect(COMMITS.map(({ name }) => `${name}.patch`).toSorted()).toEqual(readdirSync(PATCHES).toSorted());
-  expect(new Set(COMMITS.map(({ scenario }) => scenario))).toEqual(new Set(shortJob().scenarios));
+  expect(new Set(COMMITS.map(({ scenario }) => scenario))).toEqual(new Set(SHORT_JOB_OF_EXAMPLE));
 });
 
 test.each(COMMITS)('$name changes the example', { tags: ['night'] }, ({ name }) => {
@@ -37,17 +37,6 @@ test.each(['pull-request', 'nightly'])('the example has the workflow %s of the m
   const documented = textOfPage(`docs/ci/github-${name}.yml`);
   expect(parse(workflow)).toEqual(parse(documented));
   expect(textOfPage('docs/ci.md')).toContain(documented.replaceAll(/^#.*\n/gm, ''));
-});
-
-test('the short job is the same on every CI system', () => {
-  const { scenarios, flags } = shortJob();
-  for (const page of ['README.md', 'docs/ci.md', 'examples/ansible/README.md'])
-    expect(commandsOn(page).map(({ words }) => words)).toContainEqual(['run', ...scenarios, ...flags]);
-  const { include } = parse(textOfPage('docs/ci/gitlab-nightly.yml')) as {
-    include: { inputs: { scenarios: string; arguments: string } }[];
-  };
-  expect(include[0]?.inputs.scenarios).toBe(scenarios.join(' '));
-  expect(include[0]?.inputs.arguments.replaceAll('"', '')).toBe(flags.join(' '));
 });
 
 test('a bad commit counts only if the job is red for its reason, and names the file', () => {

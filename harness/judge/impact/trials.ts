@@ -1,22 +1,22 @@
 // Lists the failures that a run has tried, worst first, each with the one client whose loss stands for it.
-import { NOTE_LENGTH } from '../../../judge/check.ts';
-import type { DrillResult } from '../../../judge/drill/schema.ts';
-import { summaryColumnOf, violationSubjectName } from '../../../judge/impact/clients.ts';
-import { clientsOfColumn, costOf, meaningfulImpact, worstImpact } from '../../../judge/impact/failures.ts';
-import type { ClientImpact, FailureCost, FaultSetImpact } from '../../../judge/impact/schema.ts';
-import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result.ts';
-import { isUndecided } from '../../../judge/verdict.ts';
-import { byViolationSeverity, SIGNIFICANT_OUTAGE_DIFF_MS } from '../../../judge/violations/violations.ts';
-import { groupBy } from '../../../util/grouped.ts';
-import { truncateMiddle, withoutFullStop } from '../../../util/text.ts';
-import { scenarioDisplayName } from '../digest.ts';
-import type { ViolationWithScenario } from '../worst-news.ts';
-import { RESULT_WORDS, type RowResult } from './overview.ts';
-import { hasOutage, isEndless, shownLengthMs } from './words.ts';
+import { groupBy } from '../../util/grouped.ts';
+import { truncateMiddle, withoutFullStop } from '../../util/text.ts';
+import { NOTE_LENGTH } from '../check.ts';
+import { countsTowardsVerdict, scenarioDisplayName, type ScenarioResult } from '../result.ts';
+import { isUndecided } from '../verdict.ts';
+import type { Violation } from '../violations/schema.ts';
+import { byViolationSeverity, SIGNIFICANT_OUTAGE_DIFF_MS } from '../violations/violations.ts';
+import { summaryColumnOf, violationSubjectName } from './clients.ts';
+import { clientsOfColumn, meaningfulImpact, worstImpact } from './failures.ts';
+import { byLossSeverity, isLasting, isOwnProbe, type Loss, lossesOf, lossOf } from './losses.ts';
+import type { ClientImpact, FaultSetImpact } from './schema.ts';
 
-export interface Loss {
-  readonly client: ClientImpact;
-  readonly cost: FailureCost;
+/** From worst to best. */
+const TRIAL_RESULTS = ['fails', 'unclear', 'weak', 'recovers', 'survives'] as const;
+export type RowResult = (typeof TRIAL_RESULTS)[number];
+
+export interface ViolationWithScenario extends Violation {
+  readonly scenario: ScenarioResult;
 }
 
 /** One set of faults in one scenario, or a whole scenario that has no figures. */
@@ -26,7 +26,10 @@ export interface Trial {
   readonly label: string;
   readonly result: RowResult;
   readonly because: string | undefined;
+  /** The loss of the client that decided the result. */
   readonly loss?: Loss | undefined;
+  /** The worst loss that lasted until the repair, if that alone keeps the failure from being survived. */
+  readonly lasting?: Loss | undefined;
   /** The most severe first. */
   readonly violations: readonly ViolationWithScenario[];
   /** How often the failure had this result. It is set only if the failure had a better result at other times. */
@@ -53,9 +56,9 @@ export function allTrials(results: readonly ScenarioResult[]): Trial[] {
 }
 
 function trialsOfScenario(scenario: ScenarioResult): Trial[] {
-  const drill = scenario.drill && trialOfDrill(scenario, scenario.drill);
+  const drill = trialOfDrill(scenario);
   if (drill) return [drill];
-  const { verdict, checks, violations: all = [] } = scenario;
+  const { verdict, violations: all = [] } = scenario;
   const violationsAt = (isIncluded: (index: number) => boolean): ViolationWithScenario[] =>
     all.flatMap((one, index) => (isIncluded(index) ? { ...one, scenario } : []));
   const meaningful = meaningfulImpact(scenario);
@@ -72,7 +75,11 @@ function trialsOfScenario(scenario: ScenarioResult): Trial[] {
     const label = set.label || scenarioDisplayName(scenario);
     const own = verdict === 'pass' && violations.length === 0 ? applicationClient(set, scenario) : undefined;
     const client = own ?? mainClient(set, violations, scenario);
-    const loss = client && lossOf(client, set);
+    const losses = own ? [] : lossesOf(set);
+    // "No outage" must hold for every client.
+    const loss =
+      (client?.outage === undefined && violations.length === 0 && losses[0]) ||
+      (client && lossOf(client, set));
     if (own)
       return {
         scenario,
@@ -83,12 +90,25 @@ function trialsOfScenario(scenario: ScenarioResult): Trial[] {
         loss,
         violations,
       };
-    return { scenario, set, label, result: RESULT_BY_OUTCOME[outcome], because, loss, violations };
+    const lasting = outcome === 'survives' ? losses.find((one) => isLasting(one, set)) : undefined;
+    const result = lasting ? 'recovers' : RESULT_BY_OUTCOME[outcome];
+    return { scenario, set, label, result, because, loss, lasting, violations };
   });
   const unplaced = violationsAt((index) => !sets.some(({ violations }) => violations.includes(index)));
   if (unplaced.length === 0 && (sets.length > 0 || verdict === 'pass')) return trials;
+  // One scenario that failed is one failure.
+  const failed = trials.find(({ result }) => result === 'fails');
+  if (failed) {
+    const violations = [...failed.violations, ...unplaced].toSorted(byViolationSeverity);
+    return trials.with(trials.indexOf(failed), { ...failed, violations });
+  }
+  return [...trials, trialWithoutFigures(scenario, unplaced)];
+}
+
+function trialWithoutFigures(scenario: ScenarioResult, violations: readonly ViolationWithScenario[]): Trial {
+  const { verdict, checks } = scenario;
   const { explanation = '', reason = explanation } = checks.find((check) => check.verdict === verdict) ?? {};
-  const whole: Trial = {
+  return {
     scenario,
     label: scenarioDisplayName(scenario),
     result: verdict === 'fail' ? 'fails' : verdict === 'pass' ? 'weak' : 'unclear',
@@ -97,49 +117,27 @@ function trialsOfScenario(scenario: ScenarioResult): Trial[] {
       withoutFullStop(explanation.length <= NOTE_LENGTH ? explanation : reason),
       2 * NOTE_LENGTH,
     ),
-    violations: unplaced,
+    violations,
   };
-  return [...trials, whole];
 }
 
-/** A drill is one trial, whose figure is its time to recover. */
-function trialOfDrill(scenario: ScenarioResult, { recovery }: DrillResult): Trial | undefined {
-  const { verdict, impact = [], violations = [] } = scenario;
+/** A drill is one trial, whatever its faults. */
+function trialOfDrill(scenario: ScenarioResult): Trial | undefined {
+  const { verdict, drill, impact = [] } = scenario;
   const set = impact.findLast(({ faults }) => faults.length > 0);
-  const api = set?.clients.find(({ capability }) => capability === 'api');
-  if (!set || !api || !recovery || isUndecided(verdict)) return undefined;
-  const { upperMs } = recovery;
-  const lowerMs = upperMs ?? recovery.lowerMs;
-  const startMs = scenario.faults[0]?.injectedAtMs ?? set.fromMs;
-  const loss: Loss = {
-    client: { ...api, outage: lowerMs > 0 ? { startMs, lowerMs, upperMs } : undefined },
-    cost: { kind: upperMs === undefined ? 'no recovery' : 'outage', lowerMs, upperMs },
-  };
+  const violations = (scenario.violations ?? []).map((one) => ({ ...one, scenario }));
+  const client = set && mainClient(set, violations, scenario);
+  if (!client || !drill?.recovery || isUndecided(verdict)) return undefined;
+  const result = verdict === 'pass' ? 'recovers' : 'fails';
   return {
     scenario,
     set,
     label: set.label,
-    result: verdict === 'pass' ? 'recovers' : 'fails',
+    result,
     because: undefined,
-    loss,
-    violations: violations.map((one) => ({ ...one, scenario })),
+    loss: lossOf(client, set),
+    violations,
   };
-}
-
-export function lossOf(client: ClientImpact, { repairMs }: FaultSetImpact): Loss {
-  const { outage, outcome } = client;
-  // The repair comes soon after the user's limit, and holdfast cannot know whether the application would have recovered later.
-  if (
-    isOwnProbe(client) &&
-    outage?.end === 'with the repair' &&
-    (outcome === 'fails' || outcome === 'undecided')
-  )
-    return { client, cost: { kind: 'outage', lowerMs: outage.lowerMs, failedShare: outage.failedShare } };
-  return { client, cost: costOf(client, repairMs) };
-}
-
-function isOwnProbe({ capability, probe }: ClientImpact): boolean {
-  return capability === 'own' && probe !== undefined;
 }
 
 export function worstApiClient(set: FaultSetImpact, scenario: ScenarioResult): ClientImpact | undefined {
@@ -196,22 +194,10 @@ export function provesNothing({ result, scenario }: Trial): boolean {
   return result === 'unclear' && scenario.verdict === 'pass';
 }
 
-/** Sorts losses from worst to mildest. A share of requests that failed until the repair comes last, unless that broke a limit. */
-export function byLossSeverity(one: Loss | undefined, other: Loss | undefined): number {
-  const rank = (loss: Loss | undefined): number => {
-    if (!loss || !hasOutage(loss.cost)) return 0;
-    if (!isEndless(loss.cost) || (loss.cost.lastsUntilRepair && loss.client.outcome === 'fails')) return 2;
-    return loss.cost.lastsUntilRepair ? 1 : loss.cost.kind === 'no recovery' ? 4 : 3;
-  };
-  const lengthMs = (loss: Loss | undefined): number => (loss ? shownLengthMs(loss.cost) : 0);
-  return rank(other) - rank(one) || lengthMs(other) - lengthMs(one);
-}
-
 /** holdfast's sample app always loses the pods of a lost worker, so its outages come after those of other clients. */
 function byTrialSeverity(one: Trial, other: Trial): number {
-  const results = Object.keys(RESULT_WORDS);
   const rank = (trial: Trial): number =>
-    provesNothing(trial) ? results.indexOf('weak') + 0.5 : results.indexOf(trial.result);
+    provesNothing(trial) ? TRIAL_RESULTS.indexOf('weak') + 0.5 : TRIAL_RESULTS.indexOf(trial.result);
   const mainLoss = ({ loss }: Trial): Loss | undefined =>
     loss?.client.capability === 'service' ? undefined : loss;
   return (
