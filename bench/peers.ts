@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
-import { OUTAGE_MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../harness/record/failure-groups.ts';
 import { explainError } from '../harness/util/errors.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { seededRandom } from '../harness/util/random.ts';
@@ -102,7 +102,7 @@ function row(
     judgeOutages(
       samples.filter(({ probe }) => probe === kind),
       truths.filter(({ series }) => series === kind),
-      { intervalMs: CADENCE.intervalMs, mergeGapMs: OUTAGE_MERGE_GAP_MS, kept: false },
+      { intervalMs: CADENCE.intervalMs, mergeGapMs: ALWAYS_MERGED_PAUSE_MS, kept: false },
     ),
   );
   const errorsMs = judged

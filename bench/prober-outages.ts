@@ -1,5 +1,6 @@
 // Compares reported outages with real ones of known length, with a short interval and several series at once.
-import { sortedByTime, OUTAGE_MERGE_GAP_MS } from '../harness/judge/timelines/series.ts';
+import { sortedByTime } from '../harness/judge/timelines/series.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../harness/record/failure-groups.ts';
 import type { OutageKind, Protocol } from '../test/support/probes/reference-server-lines.ts';
 import type { ReferenceScript } from '../test/support/probes/reference-server-program.ts';
 import { durationOf } from '../test/support/probes/reference-server.ts';
@@ -119,7 +120,7 @@ async function measureGroup(
   const series = subjects.map(seriesFor);
   const { watched, result } = await watch({ place, script, series, signal }, async ({ server, clock }) => {
     const truths = await server.perform(clock);
-    await sleepFor(TIMEOUT_MS + OUTAGE_MERGE_GAP_MS, signal);
+    await sleepFor(TIMEOUT_MS + ALWAYS_MERGED_PAUSE_MS, signal);
     return truths;
   });
   return {
@@ -140,7 +141,7 @@ function judged(
   const samples = watched.samples.filter(({ probe }) => probe === name);
   const kept = subject.connection === 'reused';
   const options = { intervalMs: OUTAGE_INTERVAL_MS, kept, noise: watched.noise };
-  const reported = judgeOutages(samples, truths, { ...options, mergeGapMs: OUTAGE_MERGE_GAP_MS });
+  const reported = judgeOutages(samples, truths, { ...options, mergeGapMs: ALWAYS_MERGED_PAUSE_MS });
   return {
     ...subject,
     name,

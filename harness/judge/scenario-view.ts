@@ -25,7 +25,7 @@ import {
 } from './timelines/as-clients.ts';
 import { type Disruption, disruptionsOf } from './timelines/disruptions.ts';
 import { narrowInjectionTime } from './timelines/fault-time.ts';
-import { sortedByTime, type Outage, outagesOf, outageClustersOf } from './timelines/series.ts';
+import { sortedByTime, type Outage, outagesOf } from './timelines/series.ts';
 import {
   findOfflinePeriods,
   wasTakenWhileOffline,
@@ -133,9 +133,9 @@ export interface ProbeSeries {
   readonly definition: ProbeDefinition;
   /** The samples, sorted by their start time. */
   readonly samples: readonly Sample[];
+  /** The times in which every request failed. */
   readonly outages: readonly Outage[];
-  /** Clusters of outages that follow each other within a second, including the successes between them. */
-  readonly stretches: readonly Outage[];
+  /** The streaks, grouped. */
   readonly disruptions: readonly Disruption[];
 }
 
@@ -227,7 +227,6 @@ export const probeSeriesOf = memoize((record: ScenarioRecord): readonly ProbeSer
       definition,
       samples,
       outages: widenByRequestDuration(definition, judged, outagesOf(judged)),
-      stretches: outageClustersOf(judged),
       disruptions: widenByRequestDuration(definition, judged, disruptionsOf(judged, definition, actionsMs)),
     };
   });

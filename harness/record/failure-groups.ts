@@ -7,7 +7,7 @@
 import type { ProbeDefinition } from './events.ts';
 
 /** Clients retry after about a second, so a shorter pause between failures does not help them. */
-const ALWAYS_MERGED_PAUSE_MS = 1_000;
+export const ALWAYS_MERGED_PAUSE_MS = 1_000;
 /** With one of five servers lost, four requests succeed for each that fails. */
 const SUCCESSES_PER_FAILURE = 4;
 /** A longer pause between failures always ends a disruption, however long the disruption has lasted. */

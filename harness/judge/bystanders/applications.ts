@@ -12,9 +12,9 @@ const MIN_API_OUTAGE_MS = 1_000;
 /** A probe failure that starts more than this long after the API has recovered is not attributed to the API outage. */
 const MAX_FAILURE_DELAY_MS = 60_000;
 
-export function apiOutages(record: ScenarioRecord): ProbeSeries['stretches'] {
+export function apiOutages(record: ScenarioRecord): ProbeSeries['disruptions'] {
   const api = probeSeriesOf(record).find(({ definition }) => isApiClientSeries(definition));
-  return api?.stretches.filter(({ lowerMs }) => lowerMs >= MIN_API_OUTAGE_MS) ?? [];
+  return api?.disruptions.filter(({ lowerMs }) => lowerMs >= MIN_API_OUTAGE_MS) ?? [];
 }
 
 export function applicationResults(record: ScenarioRecord): readonly ApplicationResult[] {

@@ -11,8 +11,8 @@ import type {
 } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import type { CheckName } from '../checks/index.ts';
+import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { judgedPromises } from '../promises/judged.ts';
-import type { ScenarioPhase } from '../promises/phases.ts';
 import { steadyAfterMs } from '../promises/recovery-deadline.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import {

@@ -2,7 +2,7 @@
 import { formatVerdictTimeRange, formatPercent, formatVerdictTime } from '../../util/text.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, pass } from '../check.ts';
 import { probeSeriesOf } from '../scenario-view.ts';
-import { outageClustersOf } from '../timelines/series.ts';
+import { consecutiveFailureRuns } from '../timelines/series.ts';
 import { judgeAgainstLimit } from '../verdict.ts';
 import { overloadPeriods, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 
@@ -24,9 +24,9 @@ export const dnsAnswered = {
     if (samples.length === 0) return invalid('No probe queried the cluster DNS.');
     const failures = samples.filter(({ ok }) => !ok).length;
     const overall = `${formatPercent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
-    // The merge gap is 0, because a resolver needs only a single answer.
+    // A resolver needs only a single answer.
     const outages = asked.flatMap(({ definition: { name: probe }, samples: own }) =>
-      outageClustersOf(own, 0).map(
+      consecutiveFailureRuns(own).map(
         ({ lowerMs, upperMs, startMs, endMs, lastFailedMs }): RequirementVerdict => {
           const verdict = judgeAgainstLimit({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
           const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };

@@ -17,8 +17,8 @@ import {
   type ExpectationResult,
 } from '../expectations/comparison-of-states.ts';
 import { possibleDamages } from '../../model/damage.ts';
-import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
 import { capabilityMeasuredBy } from '../../model/prediction.ts';
+import { faultPhases, whyUnpredictable, type ScenarioPhase } from '../expectations/predictions.ts';
 import { type ExpectedFailover, expectedFailovers } from '../failover/premise.ts';
 import { overloadRemark, overloadPeriods } from '../measurement/machine.ts';
 import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
@@ -34,17 +34,16 @@ export const outcomeAsExpected = {
   question: 'Did the cluster behave as its design promises, under the faults and when they were healed?',
   limit: 'every capability fails or works as the design promises',
   judge(record) {
-    const spans = faultSpans(record);
-    if ('unknown' in spans) {
-      return inconclusive(`${spans.unknown}, so there are no expectations to compare with.`);
-    }
+    const unknown = whyUnpredictable(record);
+    if (unknown !== undefined)
+      return inconclusive(`${unknown}, so there are no expectations to compare with.`);
     if (describeFaultsEndedEarly(record).length > 0)
       return invalid('A fault ended before it was healed, so the promises for it do not apply.');
     const promises = judgedPromises(record);
     const ofClients = promises.filter(({ part }) => !probesSingleHost(part.definition));
     const others = [
       ...failoversWithoutOutage(record, promises),
-      ...spans.flatMap((span) => compareStatesInSpan(record, span)),
+      ...faultPhases(record).flatMap((phase) => compareStatesInPhase(record, phase)),
     ];
     const tested = [...ofClients, ...others].filter(hasVerdict);
     const measured = { value: tested.length, unit: tested.length === 1 ? 'comparison' : 'comparisons' };
@@ -116,13 +115,13 @@ const SUBJECT_BY_STATE_CAPABILITY: Readonly<Record<string, ViolationSubject>> = 
   scheduling: 'scheduling',
 };
 
-function compareStatesInSpan(record: ScenarioRecord, span: FaultSpan): ResultWithSubject[] {
-  return span.predictions.flatMap((prediction) => {
+function compareStatesInPhase(record: ScenarioRecord, phase: ScenarioPhase): ResultWithSubject[] {
+  return phase.predictions.flatMap((prediction) => {
     const subject = SUBJECT_BY_STATE_CAPABILITY[prediction.capability];
     if (!subject) return [];
     const compare = subject === 'scheduling' ? compareScheduling : compareVipHolders;
     return {
-      ...compare(record, prediction, span),
+      ...compare(record, prediction, phase),
       subject: prediction.works === false ? 'unexpected success' : subject,
     };
   });

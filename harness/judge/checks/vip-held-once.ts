@@ -6,7 +6,12 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
 import { type RequirementVerdict, type Check, inconclusive, pass } from '../check.ts';
 import { timeLimitFromTerms, formatExactSeconds, limitTerm } from '../../model/time-limit.ts';
-import { faultSpans } from '../expectations/fault-spans.ts';
+import {
+  faultPhases,
+  effectsOfFaults,
+  impactPredictorAt,
+  type ScenarioPhase,
+} from '../expectations/predictions.ts';
 import { recordEndMs, vrrpInstancesAt } from '../scenario-view.ts';
 import { spanLengthMs, type Span } from '../timelines/span.ts';
 import type { VipHolderPeriod } from '../timelines/vip-timeline.ts';
@@ -161,12 +166,28 @@ function resumedHolderReleaseMs({ run: { topology } }: ScenarioRecord): number {
  * one host.
  */
 function expectedSplitPeriods(record: ScenarioRecord, advertWaitMs: number): readonly Span[] {
-  const spans = faultSpans(record);
-  if ('unknown' in spans) return [];
-  return spans.flatMap(({ fromMs, toMs, predictions, apartUntilMs }) => {
+  return faultPhases(record).flatMap((phase) => {
+    const {
+      since: { fromMs, toMs },
+      predictions,
+    } = phase;
     const unique = predictions.find(({ capability }) => capability === 'vip-unique');
     if (!unique || unique.expected === 'must-not-fail') return [];
     if (unique.works === true) return [{ fromMs, toMs: toMs + unique.transitionMs + advertWaitMs }];
-    return [{ fromMs, toMs: apartUntilMs + advertWaitMs + resumedHolderReleaseMs(record) }];
+    return [
+      { fromMs, toMs: vrrpPeersRejoinAtMs(record, phase) + advertWaitMs + resumedHolderReleaseMs(record) },
+    ];
   });
+}
+
+/** Healing a fault that does not separate the peers has no influence on that time. Returns Infinity if no healing was recorded. */
+function vrrpPeersRejoinAtMs(record: ScenarioRecord, { fromMs, inForce, instances }: ScenarioPhase): number {
+  const predict = impactPredictorAt(record, instances, fromMs);
+  const areApartWithout = (index: number): boolean =>
+    predict(effectsOfFaults(inForce.toSpliced(index, 1))).some(
+      ({ capability, expected }) => capability === 'vip-unique' && expected !== 'must-not-fail',
+    );
+  const healedMs = inForce.map(({ healed }) => healed?.atMs ?? Infinity);
+  const needed = healedMs.filter((_, index) => !areApartWithout(index));
+  return needed.length > 0 ? Math.min(...needed) : Math.max(fromMs, ...healedMs);
 }

@@ -1,9 +1,9 @@
 // The answer of a drill: how long until clients were served again, what was lost, and whether the cluster is whole.
 import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { MIN_NOTICEABLE_OUTAGE_MS } from '../impact/client-impact.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { injectedFaults, probeSeriesOf } from '../scenario-view.ts';
+import { MIN_NOTICEABLE_OUTAGE_MS } from '../timelines/disruptions.ts';
 import { dataLossOf } from './data-loss.ts';
 import type { DrillResult, WholePart } from './schema.ts';
 import { drillCommandsOf, drillPlanOf, examinationOf } from './view.ts';

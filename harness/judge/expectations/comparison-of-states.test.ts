@@ -4,19 +4,20 @@ import { FOUND } from '../../../test/fixtures/runs/found-topology.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ClusterTimers } from '../../domain/description.ts';
-import { eventsOfType } from '../scenario-view.ts';
-import { compareScheduling, compareVipHolders, type ExpectationResult } from './comparison-of-states.ts';
-import type { FaultSpan } from './fault-spans.ts';
+import { eventsOfType, injectedFaults } from '../scenario-view.ts';
+import {
+  compareScheduling,
+  compareVipHolders,
+  type ExpectationResult,
+  type ComparedPhase,
+} from './comparison-of-states.ts';
 import type { CapabilityPrediction } from '../../model/prediction.ts';
 
-const SPAN: FaultSpan = {
-  fromMs: 64_310,
-  toMs: 64_352,
+const SPAN: ComparedPhase = {
+  since: { fromMs: 64_310, toMs: 64_352 },
   untilMs: 95_000,
-  effects: [],
+  fault: injectedFaults(recordOf(goodRun()))[0],
   predictions: [],
-  apartUntilMs: 95_000,
-  starved: [],
 };
 
 describe('leases', () => {
@@ -64,7 +65,7 @@ describe('leases', () => {
   test('pass if one is still renewed while scheduling must fail, unless writes must fail too', () => {
     const [first] = eventsOfType(record.events, 'lease');
     const events = record.events.filter(
-      (one) => one.type !== 'lease' || one.lease !== first?.lease || one.atMs < SPAN.fromMs,
+      (one) => one.type !== 'lease' || one.lease !== first?.lease || one.atMs < SPAN.since.fromMs,
     );
     const lost = predictionOf({ works: false, transitionMs: 1_000 });
     expect(compareScheduling({ ...record, events }, lost, SPAN).verdict).toBe('pass');

@@ -3,7 +3,7 @@ import { TAKEOVER_ALLOWANCE_MS } from '../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTimeRange, formatVerdictTime } from '../../util/text.ts';
 import { leaderElectionTimes } from '../../model/timers.ts';
-import { inconclusiveIfOverloaded } from '../measurement/machine.ts';
+import { inconclusiveIfOverloaded, overloadPeriods } from '../measurement/machine.ts';
 import type { TimeBounds } from '../result.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import { clipSpans, spanLengthMs, totalSpanMs } from '../timelines/span.ts';
@@ -11,8 +11,8 @@ import type { VipHolderPeriod } from '../timelines/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../timelines/vip-view.ts';
 import type { Verdict } from '../verdict.ts';
 import type { JudgedDuration } from '../violations/schema.ts';
-import type { FaultSpan } from './fault-spans.ts';
 import type { CapabilityPrediction } from '../../model/prediction.ts';
+import type { ScenarioPhase } from './predictions.ts';
 
 export interface ExpectationResult {
   /** Undefined if the expectation was not tested. */
@@ -36,16 +36,24 @@ export function unexpected(
   return { text: [finding, ...details, `Expected: ${expected}`].join('. '), reason: `${finding}.` };
 }
 
+export type ComparedPhase = Pick<ScenarioPhase, 'since' | 'untilMs' | 'fault' | 'predictions'>;
+
+/** Without a fault, no healing ends the phase, and the record goes on after the probes have stopped. */
+function watchedUntilMs({ events }: ScenarioRecord, { since, untilMs, fault }: ComparedPhase): number {
+  const stopped = fault ? [] : eventsOfType(events, 'probes.stopped');
+  return Math.max(since.toMs, Math.min(untilMs, ...stopped.map(({ atMs }) => atMs)));
+}
+
 /** Compares the number of VIP holders with the prediction: at least one holder for `vip`, at most one for `vip-unique`. */
 export function compareVipHolders(
   record: ScenarioRecord,
   prediction: CapabilityPrediction,
-  span: FaultSpan,
+  phase: ComparedPhase,
 ): ExpectationResult {
   const { capability, works, because, transitionMs } = prediction;
   if (works === undefined)
     return { verdict: undefined, text: `${capability} may fail until the fault is healed` };
-  const time = { fromMs: span.toMs + transitionMs, toMs: span.untilMs };
+  const time = { fromMs: phase.since.toMs + transitionMs, toMs: watchedUntilMs(record, phase) };
   const certain = clipSpans(certainVipTimelineOf(record).stretches, time);
   const possible = clipSpans(possibleVipTimelineOf(record).stretches, time);
   // Judge the timeline in which the failure is certain. The `possible` timeline has the least time without a holder, and the `certain`
@@ -66,7 +74,7 @@ export function compareVipHolders(
   const state = capability === 'vip' ? 'No host held the VIP' : 'Two hosts held the VIP';
   if (works && brokenMs > TAKEOVER_ALLOWANCE_MS) {
     const moment = longest && { fromMs: longest.fromMs, toMs: longest.toMs };
-    const verdict = moment ? inconclusiveIfOverloaded('fail', span.starved, moment) : 'fail';
+    const verdict = moment ? inconclusiveIfOverloaded('fail', overloadPeriods(record), moment) : 'fail';
     const measured = {
       of: 'length',
       lowerMs: brokenMs,
@@ -103,7 +111,7 @@ export function compareVipHolders(
 export function compareScheduling(
   record: ScenarioRecord,
   prediction: CapabilityPrediction,
-  span: FaultSpan,
+  phase: ComparedPhase,
 ): ExpectationResult {
   const { works, because, transitionMs } = prediction;
   const leases = eventsOfType(record.events, 'lease');
@@ -111,18 +119,18 @@ export function compareScheduling(
   const untested = (text: string): ExpectationResult => ({ verdict: undefined, text });
   if (works === undefined) return untested('scheduling may fail until the fault is healed');
   if (names.length === 0) return untested('the leases of scheduler and controller-manager were not watched');
-  const fromMs = span.toMs + transitionMs;
+  const [fromMs, untilMs] = [phase.since.toMs + transitionMs, watchedUntilMs(record, phase)];
   const seen = leases.filter(
-    ({ atMs, uncertaintyMs = 0 }) => atMs - uncertaintyMs >= fromMs && atMs + uncertaintyMs <= span.untilMs,
+    ({ atMs, uncertaintyMs = 0 }) => atMs - uncertaintyMs >= fromMs && atMs + uncertaintyMs <= untilMs,
   );
   if (!works) {
-    if (span.untilMs <= fromMs) return untested('the fault was healed before scheduling had to fail');
+    if (untilMs <= fromMs) return untested('the fault was healed before scheduling had to fail');
     // A single renewal may have been written earlier and reported late.
     const renewed = names.filter((name) => seen.filter(({ lease }) => lease === name).length > 1);
     const silent = names.filter((name) => !renewed.includes(name));
     // While the API accepts writes, scheduling already counts as lost if one of the two leases is not renewed
     // (test/fixtures/runs/cases/no-scheduler-left.jsonl.gz).
-    const needsAll = span.predictions.some((one) => one.capability === 'api-write' && one.works === false);
+    const needsAll = phase.predictions.some((one) => one.capability === 'api-write' && one.works === false);
     if (renewed.length === 0) return { verdict: 'pass', text: 'No lease was renewed' };
     return silent.length > 0 && !needsAll
       ? { verdict: 'pass', text: `The lease ${silent.join(' and ')} was not renewed` }
@@ -133,13 +141,13 @@ export function compareScheduling(
   }
   const { renewDeadlineMs } = leaderElectionTimes(record.run.topology);
   if (renewDeadlineMs === Infinity) return untested('it is unknown how often leases must be renewed');
-  const lastMs = span.untilMs - renewDeadlineMs;
+  const lastMs = untilMs - renewDeadlineMs;
   if (lastMs < fromMs) return untested('the fault was healed before a lease renewal was due');
   const silent = names.find(
     (name) =>
       !leases.some(
         ({ lease, atMs, uncertaintyMs = 0 }) =>
-          lease === name && atMs + uncertaintyMs >= lastMs && atMs - uncertaintyMs <= span.untilMs,
+          lease === name && atMs + uncertaintyMs >= lastMs && atMs - uncertaintyMs <= untilMs,
       ),
   );
   if (silent === undefined) return { verdict: 'pass', text: 'All leases were renewed' };

@@ -3,7 +3,7 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import { formatVerdictTimeRange } from '../../util/text.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
-import { longestOutageOf, type Outage } from '../timelines/series.ts';
+import { partialFailureShare, type Disruption } from '../timelines/disruptions.ts';
 import { unobservedStep, sourceClockOf, type FailoverStep } from './decomposition-term.ts';
 import type { FailoverContext } from './decomposition-view.ts';
 
@@ -47,15 +47,9 @@ function clientRecoveryStep(
     const why = series.samples.length === 0 ? 'has no samples' : 'saw no outage';
     return unobservedStep(name, `${definition.name} ${why}`);
   }
-  // If the outage is followed by repeated failures, clients count as served only after the last failure.
-  const stretch = series.stretches.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
-  const parts = series.outages.filter(
-    ({ startMs }) => startMs >= outage.startMs && startMs <= stretch.lastFailedMs,
-  );
-  const { lastFailedMs, endMs } = parts.length > 2 ? stretch : outage;
-  const { lowerMs, upperMs } = (parts.length > 2 && longestOutageOf(parts)) || outage;
-  const times = parts.length > 2 ? `${parts.length} times, at the longest ` : '';
-  const lasted = `${definition.name} was down ${times}for ${formatVerdictTimeRange(lowerMs, upperMs)}`;
+  const { lastFailedMs, endMs, lowerMs, upperMs } = outage;
+  const how = partialFailureShare(outage) === undefined ? 'was down' : 'failed in part';
+  const lasted = `${definition.name} ${how} for ${formatVerdictTimeRange(lowerMs, upperMs)}`;
   const stamped = sourceClockOf(view.observer, outage);
   const detail = endMs === undefined ? `${lasted} and not back at the end of the record` : lasted;
   return { name, moment: { fromMs: lastFailedMs, toMs: endMs }, stamped, detail };
@@ -64,9 +58,9 @@ function clientRecoveryStep(
 /** Returns the first outage that overlaps the time from the injection to the healing of the fault. */
 function outageOfFailover(
   { injection, untilMs }: FailoverContext,
-  { outages }: ProbeSeries,
-): Outage | undefined {
-  return outages.find(
+  { disruptions }: ProbeSeries,
+): Disruption | undefined {
+  return disruptions.find(
     ({ startMs, endMs = Infinity, uncertaintyMs = 0 }) =>
       endMs + uncertaintyMs > injection.fromMs && startMs - uncertaintyMs <= untilMs,
   );

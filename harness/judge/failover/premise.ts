@@ -18,6 +18,7 @@ import { controlPlaneUnderEffects } from '../../model/impact.ts';
 import { leaseTakeoverLimit, possibleLeaseSuccessors } from '../../model/lease-election.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { type InjectedFault, injectedFaults, vrrpInstancesAt } from '../scenario-view.ts';
+import { injectionPhasesOf } from '../timelines/phases.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
 
 export interface ExpectedFailover {
@@ -47,12 +48,9 @@ export interface NoFailoverReason {
  * belongs to the earlier fault's failover.
  */
 export function expectedFailovers(record: ScenarioRecord): readonly ExpectedFailover[] | NoFailoverReason {
-  const faults = injectedFaults(record);
-  const healedMs = ({ healed }: InjectedFault): number => healed?.atMs ?? Infinity;
-  const separate = faults.filter(({ injected }, index) =>
-    faults.slice(0, index).every((earlier) => healedMs(earlier) <= injected.fromMs),
-  );
-  const found = separate.map((fault) => expectedFailoverAfter(record, fault));
+  const found = injectionPhasesOf(record)
+    .filter(({ inForce }) => inForce.length === 1)
+    .map(({ fault }) => expectedFailoverAfter(record, fault));
   const failovers = found.filter((one): one is ExpectedFailover => !('missing' in one));
   const reasons = found.filter((one): one is NoFailoverReason => 'missing' in one);
   const unknown = reasons.find(({ isByDesign }) => !isByDesign);

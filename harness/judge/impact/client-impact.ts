@@ -11,7 +11,12 @@ import { type JudgedPromise, judgedPromises } from '../promises/judged.ts';
 import { deadlineEndMs } from '../promises/promise.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, type ProbeSeries } from '../scenario-view.ts';
-import { disruptionBetween, partialFailureShare, withoutEnd } from '../timelines/disruptions.ts';
+import {
+  disruptionBetween,
+  partialFailureShare,
+  withoutEnd,
+  MIN_NOTICEABLE_OUTAGE_MS,
+} from '../timelines/disruptions.ts';
 import { toClientOutage } from '../timelines/endings.ts';
 import { longestOutageOf } from '../timelines/series.ts';
 import type { Span } from '../timelines/span.ts';
@@ -19,9 +24,6 @@ import type { ClientOutage, Violation } from '../violations/schema.ts';
 import { isAccepted, representativeViolation } from '../violations/violations.ts';
 import { clientName } from './clients.ts';
 import type { ClientImpact } from './schema.ts';
-
-/** Clients that retry do not notice an outage that is shorter than this. */
-export const MIN_NOTICEABLE_OUTAGE_MS = 1000;
 
 export interface JudgedFaults {
   readonly record: ScenarioRecord;

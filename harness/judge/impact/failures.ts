@@ -1,8 +1,8 @@
 // What the trend keeps of the account: one outage for the API, one for the application, and the notable others.
 import type { ScenarioResult } from '../result.ts';
+import { MIN_NOTICEABLE_OUTAGE_MS } from '../timelines/disruptions.ts';
 import { isUndecided } from '../verdict.ts';
 import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../violations/violations.ts';
-import { MIN_NOTICEABLE_OUTAGE_MS } from './client-impact.ts';
 import { OPEN_CONNECTIONS, type SummaryColumn, summaryColumnOf } from './clients.ts';
 import {
   CLIENT_OUTCOMES,

@@ -1,6 +1,7 @@
-// Divides a scenario into sets of faults that were active at the same time.
+// Joins the phases of a scenario into sets of faults that were active at the same time.
 import type { ScenarioRecord } from '../../record/events.ts';
-import { type InjectedFault, injectedFaults, recordEndMs } from '../scenario-view.ts';
+import { type InjectedFault, recordEndMs } from '../scenario-view.ts';
+import { injectionPhasesOf } from '../timelines/phases.ts';
 import type { Span } from '../timelines/span.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
 import { classifyFault, type FaultOnHosts, mergeSimilarFaults } from './labels.ts';
@@ -14,13 +15,11 @@ export interface FaultSet {
 
 /** The first fault after a repair begins a new set, which also has the faults that are still active. Without faults, one set is empty. */
 export function faultSetsOf(record: ScenarioRecord): readonly FaultSet[] {
-  const groups: { readonly fromMs: number; readonly faults: InjectedFault[] }[] = [];
-  const sorted = injectedFaults(record).toSorted((one, other) => one.injected.fromMs - other.injected.fromMs);
-  for (const fault of sorted) {
-    const last = groups.at(-1)?.faults;
-    const active = last?.filter(({ healingMs = Infinity }) => healingMs > fault.injected.fromMs) ?? [];
-    if (last?.length === active.length) last.push(fault);
-    else groups.push({ fromMs: fault.beganMs, faults: [...active, fault] });
+  const groups: { readonly fromMs: number; faults: readonly InjectedFault[] }[] = [];
+  for (const { fromMs, inForce } of injectionPhasesOf(record)) {
+    const last = groups.at(-1);
+    if (last?.faults.every((fault) => inForce.includes(fault))) last.faults = inForce;
+    else groups.push({ fromMs, faults: inForce });
   }
   if (groups.length === 0) groups.push({ fromMs: record.started.atMs, faults: [] });
   return groups.map(({ fromMs, faults }, index) => {

@@ -1,5 +1,5 @@
 // What one client lost, and the one rule by which losses are ranked.
-import { MIN_NOTICEABLE_OUTAGE_MS } from './client-impact.ts';
+import { MIN_NOTICEABLE_OUTAGE_MS } from '../timelines/disruptions.ts';
 import { costOf } from './failures.ts';
 import type { ClientImpact, FailureCost, FaultSetImpact } from './schema.ts';
 

@@ -1,6 +1,6 @@
 // Chooses the losses that the first screen of a run names.
 import { groupBy } from '../../util/grouped.ts';
-import { MIN_NOTICEABLE_OUTAGE_MS } from './client-impact.ts';
+import { MIN_NOTICEABLE_OUTAGE_MS } from '../timelines/disruptions.ts';
 import { NOTABLE_OVERLAP_MS } from './failures.ts';
 import { byLossSeverity, isLasting, isOwnProbe, type Loss, lossesOf, shownLengthMs } from './losses.ts';
 import { type Trial, worstApiClient } from './trials.ts';

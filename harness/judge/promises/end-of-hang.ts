@@ -2,7 +2,7 @@
 // fault is still active (test/fixtures/runs/cases/hanging-apiserver-restarted.jsonl.gz).
 import { findClusterChanges } from '../../record/cluster-changes.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { effectsOfFaults, impactPredictorAt } from '../expectations/fault-spans.ts';
+import { effectsOfFaults, impactPredictorAt } from '../expectations/predictions.ts';
 import { eventsOfType, type InjectedFault } from '../scenario-view.ts';
 import type { PromiseContext } from './promise.ts';
 

@@ -4,8 +4,8 @@ import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import { formatVerdictTime } from '../../util/text.ts';
 import { drillPlanOf } from '../drill/view.ts';
 import { compareScheduling } from '../expectations/comparison-of-states.ts';
-import { faultSpans } from '../expectations/fault-spans.ts';
 import { unaffectedNodes, notReadyDetectionMs } from '../expectations/other-nodes.ts';
+import { faultPhases } from '../expectations/predictions.ts';
 import { clientName, isClientProbe } from '../impact/clients.ts';
 import { limitsInForce } from '../limits-in-force.ts';
 import { limitAppliesTo } from '../limits.ts';
@@ -98,12 +98,10 @@ function unjudgedPromise({ part, promised, verdict, text }: JudgedPromise): Unju
  * pods.
  */
 function unjudgedScheduling(record: ScenarioRecord, promises: readonly JudgedPromise[]): UnjudgedSubject[] {
-  const spans = faultSpans(record);
-  if ('unknown' in spans || promises.some(({ part }) => part.definition.capability === 'scheduling'))
-    return [];
-  const compared = spans.flatMap((span) =>
-    span.predictions.flatMap((one) =>
-      one.capability === 'scheduling' ? compareScheduling(record, one, span) : [],
+  if (promises.some(({ part }) => part.definition.capability === 'scheduling')) return [];
+  const compared = faultPhases(record).flatMap((phase) =>
+    phase.predictions.flatMap((one) =>
+      one.capability === 'scheduling' ? compareScheduling(record, one, phase) : [],
     ),
   );
   const [first] = compared;
@@ -117,9 +115,8 @@ function unjudgedScheduling(record: ScenarioRecord, promises: readonly JudgedPro
  * off a node while other clients are served.
  */
 function unjudgedNodes(record: ScenarioRecord, checks: readonly CheckResult[]): UnjudgedSubject[] {
-  const spans = faultSpans(record);
-  if ('unknown' in spans || checks.some(({ name }) => name === 'other-nodes-ready')) return [];
-  const isAtRisk = spans.some(({ predictions }) => {
+  if (checks.some(({ name }) => name === 'other-nodes-ready')) return [];
+  const isAtRisk = faultPhases(record).some(({ predictions }) => {
     const lost = predictions.filter(({ works }) => works === false).map(({ capability }) => capability);
     return lost.some((name) => name.startsWith('apiserver ')) && !lost.includes('api-write');
   });

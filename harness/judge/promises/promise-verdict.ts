@@ -1,17 +1,18 @@
 // Judges whether the samples of one series keep the promise of one phase.
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { FailureKind, Sample } from '../../record/events.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../../record/failure-groups.ts';
 import { formatVerdictTimeRange, decimalsToTellFromLimit, formatVerdictTime } from '../../util/text.ts';
 import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from '../expectations/comparison-of-states.ts';
+import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { type BusyCpuPeriod, inconclusiveIfOverloaded } from '../measurement/machine.ts';
 import { disruptionsWithin } from '../timelines/disruptions.ts';
-import { longestOutageOf, OUTAGE_MERGE_GAP_MS, type Outage } from '../timelines/series.ts';
+import { longestOutageOf, type Outage } from '../timelines/series.ts';
 import { spansOverlap, type Span } from '../timelines/span.ts';
 import { type DurationBounds, judgeAgainstLimit, VERDICTS } from '../verdict.ts';
 import { judgeExpectedLoss } from './expected-loss.ts';
 import type { SeriesInPhase } from './series-in-phase.ts';
-import type { ScenarioPhase } from './phases.ts';
 import { type RecoveryDeadline, deadlineEndMs, type LimitsPromise, type DesignPromise } from './promise.ts';
 import type { JudgedOutage } from './schema.ts';
 
@@ -166,8 +167,10 @@ function judgeRecovery(
  */
 function lastsToEndOfPhase({ open, outages, phase, samples }: SeriesInPhase, outage: Outage): boolean {
   if (phase.endsWith === 'record' || outage !== outages.at(-1)) return outage === open;
-  const recent = samples.filter(({ ok, atMs }) => !ok && atMs > phase.untilMs - 2 * OUTAGE_MERGE_GAP_MS);
-  return outage === open || (recent.length > 2 && outage.lastFailedMs > phase.untilMs - OUTAGE_MERGE_GAP_MS);
+  const recent = samples.filter(({ ok, atMs }) => !ok && atMs > phase.untilMs - 2 * ALWAYS_MERGED_PAUSE_MS);
+  return (
+    outage === open || (recent.length > 2 && outage.lastFailedMs > phase.untilMs - ALWAYS_MERGED_PAUSE_MS)
+  );
 }
 
 /**
@@ -180,7 +183,10 @@ function failedAgainAtHostBoot({ outages, phase }: SeriesInPhase, outage: Outage
   const reboots = phase.kind === 'fault' && Boolean(phase.fault?.effect?.hostsComeBack?.length);
   const isLate = outage.startMs > (phase.fromMs + phase.untilMs) / 2;
   return (
-    reboots && isLate && phase.endsWith === 'return' && outage.startMs - recoveredMs > 2 * OUTAGE_MERGE_GAP_MS
+    reboots &&
+    isLate &&
+    phase.endsWith === 'return' &&
+    outage.startMs - recoveredMs > 2 * ALWAYS_MERGED_PAUSE_MS
   );
 }
 

@@ -2,9 +2,9 @@
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { sumOfTermsMs, type TimeLimitTerms } from '../../model/time-limit.ts';
 import type { CapabilityPrediction } from '../../model/prediction.ts';
+import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { probeDetectionTerms, type ProbeSeries } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
-import type { ScenarioPhase } from './phases.ts';
 
 export type DesignPromise = LimitsPromise | LossPromise | UnjudgedPromise;
 

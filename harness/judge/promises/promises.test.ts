@@ -5,9 +5,9 @@ import { goodRun, HOLDER, MOMENTS, THIRD } from '../../../test/fixtures/runs/goo
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import { recorded } from '../../../test/fixtures/runs/recorded/read.ts';
 import type { FaultEffect, JournalEvent, ScenarioRecord } from '../../record/events.ts';
+import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { judgeScenario } from '../results/judge.ts';
 import { type JudgedPromise, judgedPromises } from './judged.ts';
-import type { ScenarioPhase } from './phases.ts';
 
 const API = 'api-vip-new';
 const { faultToMs: FAULT_MS } = MOMENTS;

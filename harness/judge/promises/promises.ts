@@ -6,12 +6,12 @@ import { MAX_ETCD_CHECK_DELAY_MS } from '../../model/timers.ts';
 import { FALLBACK_LIMIT_TERMS } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../../record/failure-groups.ts';
+import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { probeDetectionTerms, probeSeriesOf, type ProbeSeries } from '../scenario-view.ts';
-import { OUTAGE_MERGE_GAP_MS } from '../timelines/series.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
 import { allowancesForChecksThroughBalancer } from './check-through-balancer.ts';
 import { mustFailUntilMs } from './end-of-hang.ts';
-import type { ScenarioPhase } from './phases.ts';
 import {
   type OutageAllowance,
   type RecoveryDeadline,
@@ -192,7 +192,7 @@ function inheritedDeadline(subject: PromiseContext, before: LimitsPromise): Reco
 function hasFailedOver({ record, phase }: PromiseContext, { since }: RecoveryDeadline): boolean {
   if (phase.fromMs - since.toMs <= MAX_ETCD_CHECK_DELAY_MS) return false;
   if (!hasVipHolder(record.run.topology)) return true;
-  const time = { fromMs: phase.fromMs - OUTAGE_MERGE_GAP_MS, toMs: phase.fromMs };
+  const time = { fromMs: phase.fromMs - ALWAYS_MERGED_PAUSE_MS, toMs: phase.fromMs };
   const ready = readyTimesByHost(record, 'apiserver', time);
   const isProbed = (host: string): boolean =>
     probeSeriesOf(record).some(({ definition, samples }) => definition.host === host && samples.length > 0);

@@ -12,7 +12,7 @@ import {
 import { FALLBACK_LIMIT_TERMS, allowedOutageTerms } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
-import { impactPredictorAt } from '../expectations/fault-spans.ts';
+import { impactPredictorAt } from '../expectations/predictions.ts';
 import { eventsOfType, type InjectedFault, controlPlaneNodesOf, probeSeriesOf } from '../scenario-view.ts';
 import type { Span } from '../timelines/span.ts';
 import { vipHoldersAt } from '../timelines/vip-view.ts';
@@ -164,10 +164,10 @@ export function readyTimesByHost(
   healing: Span,
 ): ReadonlyMap<string, number> {
   const times = new Map<string, number>();
-  for (const { definition, stretches } of probeSeriesOf(record)) {
+  for (const { definition, disruptions } of probeSeriesOf(record)) {
     const { capability, host } = definition;
     if (capability !== of || host === undefined) continue;
-    const down = stretches.findLast(
+    const down = disruptions.findLast(
       ({ startMs, endMs = Infinity }) => startMs <= healing.toMs && endMs > healing.fromMs,
     );
     const readyMs = down ? (down.endMs ?? Infinity) : healing.fromMs;

@@ -7,7 +7,7 @@ import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
 import { memoize } from '../../util/memoize.ts';
-import { impactPredictorAt } from '../expectations/fault-spans.ts';
+import { impactPredictorAt } from '../expectations/predictions.ts';
 import {
   eventsOfType,
   type InjectedFault,

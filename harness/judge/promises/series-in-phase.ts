@@ -1,7 +1,7 @@
 // Divides the samples of a series among the phases of a scenario.
 import type { ProbeDefinition, Sample } from '../../record/events.ts';
+import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { type Outage, outagesOf } from '../timelines/series.ts';
-import type { ScenarioPhase } from './phases.ts';
 import type { DesignPromise } from './promise.ts';
 
 export interface SeriesInPhase {

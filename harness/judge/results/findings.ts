@@ -10,7 +10,7 @@ import type { ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatDuration, formatVerdictTime } from '../../util/text.ts';
 import { isApplicationOnOwnDesign } from '../application.ts';
-import { type FaultSpan, faultSpans } from '../expectations/fault-spans.ts';
+import { faultPhases, type ScenarioPhase } from '../expectations/predictions.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { OPEN_CONNECTIONS } from '../impact/clients.ts';
 import type { ScenarioResult } from '../result.ts';
@@ -22,8 +22,7 @@ import { describeRepairs, explainStaleArpEntry } from './repairs.ts';
 /** Returns one sentence for each weakness: first what this scenario measured, then the weaknesses of the configuration. */
 export function describeDesignWeaknesses(record: ScenarioRecord): readonly string[] {
   if (record.started.changedByOthers ?? isApplicationOnOwnDesign(record)) return [];
-  const spans = faultSpans(record);
-  const proven = 'unknown' in spans ? [] : spans.flatMap((span) => describeMisleadingHealth(record, span));
+  const proven = faultPhases(record).flatMap((phase) => describeMisleadingHealth(record, phase));
   return [...new Set([...proven, ...describeMisdirectedClients(record), ...describeLintFindings(record)])];
 }
 
@@ -82,12 +81,12 @@ export function describeConfirmedLosses({ impact = [], expectations = [] }: Scen
  * Describes how long health endpoints reported success while all writes failed. During that time, load balancers keep sending clients to
  * these apiservers.
  */
-function describeMisleadingHealth(record: ScenarioRecord, span: FaultSpan): string[] {
-  const useless = span.predictions.flatMap(({ works, capability }) => (works === false ? capability : []));
+function describeMisleadingHealth(record: ScenarioRecord, phase: ScenarioPhase): string[] {
+  const useless = phase.predictions.flatMap(({ works, capability }) => (works === false ? capability : []));
   const { outages = [] } =
     probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-write') ?? {};
   const writes = longestOutageOf(
-    outages.filter((one) => one.startMs <= span.untilMs && one.lastFailedMs >= span.fromMs),
+    outages.filter((one) => one.startMs <= phase.untilMs && one.lastFailedMs >= phase.since.fromMs),
   );
   if (!writes || !useless.includes('api-write')) return [];
   const apiservers = probeSeriesOf(record).filter(

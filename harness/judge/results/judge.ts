@@ -10,7 +10,7 @@ import { bystandersOf, workloadLossesOf } from '../bystanders/bystanders.ts';
 import { withProvenCauses, groupFailuresByCause } from '../causes/index.ts';
 import { enoughSamples } from '../checks/enough-samples.ts';
 import { drillResultOf } from '../drill/drill.ts';
-import { expectationsFor } from '../expectations/fault-spans.ts';
+import { expectationsFor } from '../expectations/predictions.ts';
 import { recordedCluster } from '../expectations/recorded-cluster.ts';
 import { decomposeFailover } from '../failover/decomposition.ts';
 import { expectedFailoverAfter } from '../failover/premise.ts';

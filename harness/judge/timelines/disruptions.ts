@@ -3,8 +3,11 @@
 import type { Sample } from '../../record/events.ts';
 import { groupIntoDisruptions, mayContinue, type ProbeTiming } from '../../record/failure-groups.ts';
 import { representedSampleCount } from '../../record/folding.ts';
-import { mergeOutages, type Outage, outageClustersOf } from './series.ts';
+import { type Outage, consecutiveFailureRuns, mergeOutages } from './series.ts';
 import type { Span } from './span.ts';
+
+/** Clients that retry do not notice an outage that is shorter than this. */
+export const MIN_NOTICEABLE_OUTAGE_MS = 1000;
 
 export interface Disruption extends Outage {
   /** The number of requests from the first failure to the last. */
@@ -21,7 +24,7 @@ export function disruptionsOf(
   pace: ProbeTiming,
   actionsMs: readonly number[] = [],
 ): Disruption[] {
-  const groups = groupIntoDisruptions(outageClustersOf(samples, 0), pace, actionsMs);
+  const groups = groupIntoDisruptions(consecutiveFailureRuns(samples), pace, actionsMs);
   const open = groups.findIndex((group) =>
     mayContinue(group, samples.at(-1)?.atMs ?? Infinity, pace, actionsMs),
   );
@@ -40,7 +43,7 @@ export function disruptionsOf(
 /** Returns the disruptions in a part of a series. The series goes on after that part, so a short pause at its end leaves no disruption open. */
 export function disruptionsWithin(samples: readonly Sample[], pace: ProbeTiming, time: Span): Outage[] {
   const within = samples.filter(({ atMs }) => atMs >= time.fromMs && atMs <= time.toMs);
-  return groupIntoDisruptions(outageClustersOf(within, 0), pace, []).map((group) =>
+  return groupIntoDisruptions(consecutiveFailureRuns(within), pace, []).map((group) =>
     group.reduce(mergeOutages),
   );
 }
@@ -74,6 +77,6 @@ export function disruptionBetween(
   if (first === -1 || last < first) return undefined;
   const own = samples.slice(first, last + 1);
   const edges = [samples[first - 1], samples[last + 1]].flatMap((one) => (one ? { ...one, ok: true } : []));
-  const [whole] = outageClustersOf([...own, ...edges], Infinity);
-  return whole && { ...whole, samples: own.reduce((sum, one) => sum + representedSampleCount(one), 0) };
+  const whole = consecutiveFailureRuns([...own, ...edges]).reduce(mergeOutages);
+  return { ...whole, samples: own.reduce((sum, one) => sum + representedSampleCount(one), 0) };
 }

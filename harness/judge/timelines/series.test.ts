@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
-import { outagesOf, outageClustersOf } from './series.ts';
+import { outagesOf, consecutiveFailureRuns, mergeOutages } from './series.ts';
 
 /** One character per 100 ms: "+" is a success, "-" a failure, " " no sample. */
 function series(picture: string): Sample[] {
@@ -37,17 +37,11 @@ describe('outages', () => {
   test.each([
     ['two answers', '+----++----+', 2],
     ['answers that are not rare', '+-+-+-+-+-+', 5],
-  ])('end with %s, but stay one bad stretch', (_, picture, outages) => {
+  ])('end with %s', (_, picture, outages) => {
     expect(outagesOf(series(picture))).toHaveLength(outages);
-    expect(outageClustersOf(series(picture))).toHaveLength(1);
   });
 
-  test('are no bad stretch with one second of service between them', () => {
-    expect(outageClustersOf(series(`+--${'+'.repeat(9)}--+`))).toHaveLength(1);
-    expect(outageClustersOf(series(`+--${'+'.repeat(10)}--+`))).toHaveLength(2);
-  });
-
-  test('count failures by kind, also in a bad stretch', () => {
+  test('count failures by kind, also when they are merged', () => {
     const samples = [
       sampleAt(0, true),
       { ...sampleAt(100, false), failure: 'refused' as const },
@@ -55,8 +49,8 @@ describe('outages', () => {
       sampleAt(300, false),
       { atMs: 400, ok: false, durationMs: 5 },
     ];
-    const [outage] = outageClustersOf(samples);
-    expect(outage?.failureKinds).toEqual(
+    const outage = consecutiveFailureRuns(samples).reduce(mergeOutages);
+    expect(outage.failureKinds).toEqual(
       new Map([
         ['refused', 1],
         ['timeout', 1],

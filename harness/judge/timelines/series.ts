@@ -26,8 +26,6 @@ export interface Outage extends Omit<
   readonly uncertaintyMs?: number;
 }
 
-/** Outages that are less than this far apart form one cluster of outages. */
-export const OUTAGE_MERGE_GAP_MS = 1000;
 /** An isolated success does not end an outage if at least this many requests of the outage failed for each such success. */
 const FAILURES_PER_ISOLATED_SUCCESS = 4;
 
@@ -58,26 +56,8 @@ export function outagesOf(samples: readonly SampleResult[]): Outage[] {
   }));
 }
 
-/**
- * Merges outages that are less than `mergeGapMs` apart, measured from the first good sample to the next failed sample. The resulting bounds
- * include the successes in between, so they are longer than the real downtime.
- */
-export function outageClustersOf(
-  samples: readonly SampleResult[],
-  mergeGapMs = OUTAGE_MERGE_GAP_MS,
-): Outage[] {
-  const stretches: Outage[] = [];
-  for (const next of consecutiveFailureRuns(samples)) {
-    const previous = stretches.at(-1);
-    const gapMs = previous?.endMs === undefined ? Infinity : next.startMs - previous.endMs;
-    if (previous && gapMs < mergeGapMs) stretches[stretches.length - 1] = mergeOutages(previous, next);
-    else stretches.push(next);
-  }
-  return stretches;
-}
-
 /** Returns each run of consecutive failed samples as an outage. */
-function consecutiveFailureRuns(samples: readonly SampleResult[]): Outage[] {
+export function consecutiveFailureRuns(samples: readonly SampleResult[]): Outage[] {
   const gaps: Outage[] = [];
   let lastGood: SampleResult | undefined;
   let failed: SampleResult[] = [];

@@ -1,5 +1,5 @@
 // Chooses the outages of a reference server from a seed.
-import { OUTAGE_MERGE_GAP_MS } from '../../../harness/judge/timelines/series.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../../../harness/record/failure-groups.ts';
 import type { OutageKind, PlannedOutage } from './reference-server-lines.ts';
 import { MATCH_SLACK_MS } from './truth.ts';
 
@@ -22,7 +22,7 @@ const MARGIN_MS = 50;
 export function planOutages(options: PlanOptions, random: () => number): readonly PlannedOutage[] {
   const { kind, lengthsMs, intervalMs, recoveryMs, leadMs } = options;
   const healthyMs =
-    Math.max(OUTAGE_MERGE_GAP_MS, 2 * MATCH_SLACK_MS) + recoveryMs + 2 * intervalMs + MARGIN_MS;
+    Math.max(ALWAYS_MERGED_PAUSE_MS, 2 * MATCH_SLACK_MS) + recoveryMs + 2 * intervalMs + MARGIN_MS;
   let freeMs = leadMs;
   return shuffled(lengthsMs, random).map((lengthMs) => {
     const atMs = freeMs + random() * PHASE_INTERVALS * intervalMs;

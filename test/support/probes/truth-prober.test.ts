@@ -2,7 +2,7 @@
 // same at length, with shorter intervals and a cluster.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
-import { OUTAGE_MERGE_GAP_MS } from '../../../harness/judge/timelines/series.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../../../harness/record/failure-groups.ts';
 import { seededRandom } from '../../../harness/util/random.ts';
 import { ProbeBench, series } from './probe-bench.ts';
 import type { OutageKind } from './reference-server-lines.ts';
@@ -57,7 +57,7 @@ it('the prober reports exactly the real outages, within its stated bounds', { ti
   for (const { name } of definitions) {
     const own = truths.filter((truth) => truth.series === name);
     const kept = name.endsWith('reused');
-    for (const mergeGapMs of [0, OUTAGE_MERGE_GAP_MS]) {
+    for (const mergeGapMs of [0, ALWAYS_MERGED_PAUSE_MS]) {
       const options = { intervalMs: INTERVAL_MS, mergeGapMs, kept, noise: bench.noise() };
       const { seen, missed, invented } = judgeOutages(bench.samples(name), own, options);
       expect(seen.filter(({ isInside }) => !isInside).map(described), name).toEqual([]);

@@ -1,13 +1,13 @@
 // The comparison of reported and real outages, with hand-written samples.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { OUTAGE_MERGE_GAP_MS } from '../../../harness/judge/timelines/series.ts';
+import { ALWAYS_MERGED_PAUSE_MS } from '../../../harness/record/failure-groups.ts';
 import { seededRandom } from '../../../harness/util/random.ts';
 import { planOutages } from './truth-plan.ts';
 import { judgeOutages, type TrueOutage, type TruthOptions, type WatchedSample } from './truth.ts';
 
 const INTERVAL_MS = 10;
-const OPTIONS: TruthOptions = { intervalMs: INTERVAL_MS, mergeGapMs: OUTAGE_MERGE_GAP_MS, kept: false };
+const OPTIONS: TruthOptions = { intervalMs: INTERVAL_MS, mergeGapMs: ALWAYS_MERGED_PAUSE_MS, kept: false };
 
 function outage(fromMs: number, toMs: number): TrueOutage {
   return {
@@ -114,7 +114,7 @@ describe('judgeOutages', () => {
       samplesOf({ truths, untilMs: 500, phaseMs: 1 }).map((one) =>
         one.atMs === 111 ? { atMs: 111, ok: true, durationMs, lateMs: 0 } : one,
       );
-    for (const mergeGapMs of [0, OUTAGE_MERGE_GAP_MS]) {
+    for (const mergeGapMs of [0, ALWAYS_MERGED_PAUSE_MS]) {
       const outlasted = judgeOutages(withGoodAt111(15), truths, { ...OPTIONS, mergeGapMs });
       expect(outlasted).toMatchObject({ seen: [{ isInside: true }], invented: [] });
     }
@@ -197,7 +197,7 @@ describe('planOutages', () => {
         expect(plan[0]?.atMs).toBeGreaterThanOrEqual(500);
         for (const [index, { atMs, lengthMs }] of plan.slice(0, -1).entries()) {
           const gapMs = (plan[index + 1]?.atMs ?? 0) - atMs - lengthMs;
-          expect(gapMs).toBeGreaterThan(OUTAGE_MERGE_GAP_MS + options.recoveryMs);
+          expect(gapMs).toBeGreaterThan(ALWAYS_MERGED_PAUSE_MS + options.recoveryMs);
         }
         expect(planOutages(options, seededRandom(seed))).toEqual(plan);
       }),

@@ -4,7 +4,12 @@
 // request: one that starts just before an outage fails when it arrives, and one that starts just before the end succeeds.
 // On a busy machine the transit time can exceed a short outage, so a request that starts during the outage may still succeed,
 // even before others that fail.
-import { sortedByTime, type Outage, outageClustersOf } from '../../../harness/judge/timelines/series.ts';
+import {
+  sortedByTime,
+  type Outage,
+  consecutiveFailureRuns,
+  mergeOutages,
+} from '../../../harness/judge/timelines/series.ts';
 import type { ProberNoise, Sample } from '../../../harness/record/events.ts';
 import type { OutageKind } from './reference-server-lines.ts';
 
@@ -85,7 +90,7 @@ export function judgeOutages(
   options: TruthOptions,
 ): TruthJudgement {
   const ordered = sortedByTime(samples);
-  const unclaimed = new Set(outageClustersOf(ordered, options.mergeGapMs));
+  const unclaimed = new Set(mergedFailures(ordered, options.mergeGapMs));
   const seen: SeenOutage[] = [];
   const missed: TrueOutage[] = [];
   for (const truth of truths) {
@@ -202,4 +207,13 @@ function latenessMs(
   const dueAfterMs = sample.atMs - sample.lateMs - (before.atMs - before.lateMs);
   const lost = Math.max(0, Math.round(dueAfterMs / intervalMs) - 1);
   return lost * intervalMs + sample.lateMs;
+}
+
+/** Joins the runs of failures that are less than `gapMs` apart. */
+function mergedFailures(samples: readonly WatchedSample[], gapMs: number): Outage[] {
+  return consecutiveFailureRuns(samples).reduce<Outage[]>((all, next) => {
+    const last = all.at(-1);
+    const isNear = last?.endMs !== undefined && next.startMs - last.endMs < gapMs;
+    return isNear ? all.with(-1, mergeOutages(last, next)) : [...all, next];
+  }, []);
 }

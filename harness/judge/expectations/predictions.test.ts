@@ -4,21 +4,16 @@ import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR } from '../../../test/fixtur
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { ProcessName } from '../../domain/description.ts';
 import type { JournalEvent } from '../../record/events.ts';
-import { expectationsFor, type FaultSpan, faultSpans } from './fault-spans.ts';
 import type { CapabilityPrediction } from '../../model/prediction.ts';
+import { faultPhases, expectationsFor } from './predictions.ts';
 
-describe('the span of a fault', () => {
+describe('the phase of a fault', () => {
   test('ends when healing starts, which is estimated for older records', () => {
-    const spanOf = (events: readonly JournalEvent[]): FaultSpan => {
-      const spans = faultSpans(recordOf(events));
-      const [span] = 'unknown' in spans ? [] : spans;
-      if (!span) throw new Error('no span');
-      return span;
-    };
-    expect(spanOf(goodRun()).untilMs).toBe(MOMENTS.healedMs - 860);
+    const untilMsOf = (events: readonly JournalEvent[]) => faultPhases(recordOf(events))[0]?.untilMs;
+    expect(untilMsOf(goodRun())).toBe(MOMENTS.healedMs - 860);
     const older = changed('fault.healed', ({ type, atMs, id, by }) => ({ type, atMs, id, by }));
-    expect(spanOf(older).untilMs).toBe(MOMENTS.healedMs - 3_000);
-    expect(spanOf(goodRun().filter(({ type }) => type !== 'fault.healed')).untilMs).toBeGreaterThan(97_000);
+    expect(untilMsOf(older)).toBe(MOMENTS.healedMs - 3_000);
+    expect(untilMsOf(goodRun().filter(({ type }) => type !== 'fault.healed'))).toBeGreaterThan(97_000);
   });
 
   test.each([false, true])(
@@ -30,11 +25,11 @@ describe('the span of a fault', () => {
         const failed = { id: event.id, fromMs, atMs: fromMs + 1_000, reason: 'timed out' };
         return [{ type: 'healing.failed', ...failed }, ...(isHealed ? [event] : [])];
       });
-      expect(faultSpans(recordOf(events))).toMatchObject([{ untilMs: fromMs }]);
+      expect(faultPhases(recordOf(events))).toMatchObject([{ untilMs: fromMs }]);
     },
   );
 
-  test('ends when another fault is injected, and the next span has the effects of both', () => {
+  test('ends when another fault is injected, and the next phase has the effects of both', () => {
     const events = goodRun().flatMap((event): JournalEvent[] => {
       if (event.type === 'fault.prepared') {
         return [event, { ...event, id: 'fault-2', target: NODES[0], effect: { hostsDown: [NODES[0]] } }];
@@ -44,13 +39,14 @@ describe('the span of a fault', () => {
       }
       return event.type === 'fault.healed' ? [event, { ...event, id: 'fault-2' }] : [event];
     });
-    const spans = faultSpans(recordOf(events));
-    if ('unknown' in spans) throw new Error(spans.unknown);
-    expect(spans.map(({ fromMs, untilMs, effects }) => [fromMs, untilMs, effects.length])).toEqual([
+    const phases = faultPhases(recordOf(events));
+    expect(phases.map(({ since, untilMs, inForce }) => [since.fromMs, untilMs, inForce.length])).toEqual([
       [64_310, 69_000, 1],
       [69_000, MOMENTS.healedMs - 860, 2],
     ]);
-    const writes = spans.map((span) => span.predictions.find(({ capability }) => capability === 'api-write'));
+    const writes = phases.map((phase) =>
+      phase.predictions.find(({ capability }) => capability === 'api-write'),
+    );
     expect(writes.map((one) => one?.expected)).toEqual(['may-fail', 'must-fail']);
     expect(expectationsFor(recordOf(events))?.find(({ capability }) => capability === 'api')).toEqual({
       capability: 'api',
@@ -82,7 +78,7 @@ test('with several faults in a row, the worst expectation for each capability ap
 
 describe('a second fault after the first was healed', () => {
   const SECOND_MS = 86_000;
-  function apiInSecondSpan(
+  function apiInSecondPhase(
     more: readonly JournalEvent[],
     down: { readonly host: string; readonly process: ProcessName } = { host: SUCCESSOR, process: 'kubelet' },
   ): CapabilityPrediction | undefined {
@@ -96,13 +92,12 @@ describe('a second fault after the first was healed', () => {
       }
       return [event];
     });
-    const spans = faultSpans(recordOf([...events.slice(0, -4), ...more, ...events.slice(-4)]));
-    if ('unknown' in spans) throw new Error(spans.unknown);
-    return spans[1]?.predictions.find(({ capability }) => capability === 'api');
+    const phases = faultPhases(recordOf([...events.slice(0, -4), ...more, ...events.slice(-4)]));
+    return phases[1]?.predictions.find(({ capability }) => capability === 'api');
   }
 
   test('has expectations that allow for remaining effects of the first', () => {
-    expect(apiInSecondSpan([])).toMatchObject({
+    expect(apiInSecondPhase([])).toMatchObject({
       expected: 'may-fail',
       works: undefined,
       because: expect.stringContaining('an earlier fault may still have an effect') as string,
@@ -110,7 +105,7 @@ describe('a second fault after the first was healed', () => {
   });
 
   test('allows for a VIP that is just returning to the host with the second fault', () => {
-    expect(apiInSecondSpan([], { host: HOLDER, process: 'kube-apiserver' })).toMatchObject({
+    expect(apiInSecondPhase([], { host: HOLDER, process: 'kube-apiserver' })).toMatchObject({
       expected: 'may-fail',
       transitionMs: expect.closeTo(7_879, 0) as number,
     });
@@ -119,8 +114,8 @@ describe('a second fault after the first was healed', () => {
   test('has its own expectations if the cluster was steady in between', () => {
     const steady = { type: 'steady', ok: true, findings: [] } as const;
     const between: JournalEvent = { ...steady, atMs: SECOND_MS - 1_000, when: 'between' };
-    expect(apiInSecondSpan([between])).toMatchObject({ works: true });
-    expect(apiInSecondSpan([{ ...between, ok: false }])?.works).toBeUndefined();
-    expect(apiInSecondSpan([{ ...between, atMs: MOMENTS.healedMs - 5_000 }])?.works).toBeUndefined();
+    expect(apiInSecondPhase([between])).toMatchObject({ works: true });
+    expect(apiInSecondPhase([{ ...between, ok: false }])?.works).toBeUndefined();
+    expect(apiInSecondPhase([{ ...between, atMs: MOMENTS.healedMs - 5_000 }])?.works).toBeUndefined();
   });
 });
