@@ -1,6 +1,6 @@
 // Formats the measurements as tables for a terminal.
 
-import type { Outage } from '../harness/judge/timelines/series.ts';
+import type { Streak } from '../harness/judge/timelines/series.ts';
 import type { SeenOutage } from '../test/support/probes/truth.ts';
 import { type Crowd, PODS } from './prober-crowd.ts';
 import { type Demand, isNarrow, NEVER_MISSED_MS, percent } from './prober-demands.ts';
@@ -78,7 +78,7 @@ function missed({ truth, fromMs, toMs }: Gap): string {
   return `missed, truly ${begin} to ${end} ms; samples at ${before} and ${after}`;
 }
 
-function edges({ lastGoodMs, startMs, lastFailedMs, endMs, failureKinds }: Outage): string {
+function edges({ lastGoodMs, startMs, lastFailedMs, endMs, failureKinds }: Streak): string {
   const [lastGood, firstFailed, lastFailed, firstGood] = [lastGoodMs, startMs, lastFailedMs, endMs].map(
     (ms) => ms?.toFixed(1) ?? 'none',
   );

@@ -45,17 +45,17 @@ type SeriesState = 'undecided' | 'broken' | 'decided';
 
 /** The times of samples count, not the clock, so that a stalled probe does not look as if it had recovered. */
 function stateOf(
-  { definition: { capability, timeoutMs, task }, samples, disruptions }: ProbeSeries,
+  { definition: { capability, timeoutMs, task }, samples, outages }: ProbeSeries,
   limitMs: number,
   { leastUntilMs, unharmedUntilMs }: ProbeWatch,
 ): SeriesState {
   // Calls that began earlier than this have ended, if only by their timeout. The first new pod that runs shows the recovery.
   const knownMs = (samples.at(-1)?.atMs ?? -Infinity) - (task === 'new-pod' ? 0 : timeoutMs);
-  const last = disruptions.at(-1);
-  if (disruptions.some(({ lowerMs }) => lowerMs >= limitMs + MIN_EXCESS_MS))
+  const last = outages.at(-1);
+  if (outages.some(({ lowerMs }) => lowerMs >= limitMs + MIN_EXCESS_MS))
     return last?.endMs === undefined ? 'broken' : 'decided';
   // A stray failure is not the outage that the fault may still cause.
-  const isUnharmed = capability === 'own' && disruptions.every(({ failures }) => failures === 1);
+  const isUnharmed = capability === 'own' && outages.every(({ failures }) => failures === 1);
   const untilMs = Math.max(
     leastUntilMs,
     isUnharmed ? unharmedUntilMs : -Infinity,

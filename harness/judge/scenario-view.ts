@@ -23,9 +23,9 @@ import {
   excuseBriefThrottling,
   widenByRequestDuration,
 } from './timelines/as-clients.ts';
-import { type Disruption, disruptionsOf } from './timelines/disruptions.ts';
+import { type Outage, outagesOf } from './timelines/disruptions.ts';
 import { narrowInjectionTime } from './timelines/fault-time.ts';
-import { sortedByTime, type Outage, outagesOf } from './timelines/series.ts';
+import { sortedByTime, type Streak, streaksOf } from './timelines/series.ts';
 import {
   findOfflinePeriods,
   wasTakenWhileOffline,
@@ -134,9 +134,9 @@ export interface ProbeSeries {
   /** The samples, sorted by their start time. */
   readonly samples: readonly Sample[];
   /** The times in which every request failed. */
-  readonly outages: readonly Outage[];
+  readonly streaks: readonly Streak[];
   /** The streaks, grouped. */
-  readonly disruptions: readonly Disruption[];
+  readonly outages: readonly Outage[];
 }
 
 /**
@@ -204,7 +204,7 @@ export const probeSeriesOf = memoize((record: ScenarioRecord): readonly ProbeSer
   const actionsMs = [
     ...eventsOfType(events, 'fault.injected').map(({ fromMs }) => fromMs),
     ...eventsOfType(events, 'fault.healed').map(({ fromMs, atMs }) => fromMs ?? atMs),
-    // In a watch, each of the user's notes starts a new step, so it separates disruptions as a fault does.
+    // In a watch, each of the user's notes starts a new step, so it separates outages as a fault does.
     ...eventsOfType(events, 'note').flatMap(({ by, atMs }) => (by === undefined ? [] : atMs)),
   ];
   // A prober that restarts after its host was lost reports the same series again.
@@ -226,8 +226,8 @@ export const probeSeriesOf = memoize((record: ScenarioRecord): readonly ProbeSer
     return {
       definition,
       samples,
-      outages: widenByRequestDuration(definition, judged, outagesOf(judged)),
-      disruptions: widenByRequestDuration(definition, judged, disruptionsOf(judged, definition, actionsMs)),
+      streaks: widenByRequestDuration(definition, judged, streaksOf(judged)),
+      outages: widenByRequestDuration(definition, judged, outagesOf(judged, definition, actionsMs)),
     };
   });
 }, eventCount);

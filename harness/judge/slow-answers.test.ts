@@ -27,14 +27,14 @@ const SLOW = [5, 5, 3_100, 2_600, 2_100, 1_600, 1_100, 600, 5];
 
 test('answers that come later than clients wait are an outage of their own, with their true latency', () => {
   const record = recordWith(SLOW);
-  expect(probeSeriesOf(record)[0]?.outages).toMatchObject([
+  expect(probeSeriesOf(record)[0]?.streaks).toMatchObject([
     { lowerMs: 2_000, upperMs: 3_000, failureKinds: new Map([['slow', 5]]) },
   ]);
   expect(probeResults(record)).toMatchObject([{ failures: 0, latencyMs: { max: 3_100 } }]);
 });
 
 test('requests that fail are not slow', () => {
-  expect(probeSeriesOf(recordWith([5, 'refused', 'refused', 5]))[0]?.outages).toEqual([]);
+  expect(probeSeriesOf(recordWith([5, 'refused', 'refused', 5]))[0]?.streaks).toEqual([]);
 });
 
 test.each([

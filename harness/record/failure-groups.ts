@@ -1,22 +1,22 @@
-// Decides which failures of a series form one disruption, and when it is over. The judge and the running scenario share these rules, so
+// Decides which failures of a series form one outage, and when it is over. The judge and the running scenario share these rules, so
 // that a run measures for as long as the judge needs.
 //
-// Failures belong to one disruption if the pause between them is short compared with the failures on both sides. A round-robin balancer
-// therefore causes the same disruption as a balancer that fails in bursts, and a stray failure does not lengthen an outage. Additional
-// failures can only merge and lengthen disruptions.
+// Failures belong to one outage if the pause between them is short compared with the failures on both sides. A round-robin balancer
+// therefore causes the same outage as a balancer that fails in bursts, and a stray failure does not lengthen an outage. Additional
+// failures can only merge and lengthen outages.
 import type { ProbeDefinition } from './events.ts';
 
 /** Clients retry after about a second, so a shorter pause between failures does not help them. */
 export const ALWAYS_MERGED_PAUSE_MS = 1_000;
 /** With one of five servers lost, four requests succeed for each that fails. */
 const SUCCESSES_PER_FAILURE = 4;
-/** A longer pause between failures always ends a disruption, however long the disruption has lasted. */
+/** A longer pause between failures always ends an outage, however long the outage has lasted. */
 export const MAX_PAUSE_MS = 8_000;
-/** If a fault is injected or healed during a longer pause, the failures after that pause are a new disruption. */
+/** If a fault is injected or healed during a longer pause, the failures after that pause are a new outage. */
 const MAX_PAUSE_AT_ACTION_MS = 2_000;
-/** With fewer failures than this, separate outages are not merged, because their share of the requests would mean nothing. */
+/** With fewer failures than this, separate streaks are not merged, because their share of the requests would mean nothing. */
 const MIN_FAILURES_TO_MERGE = 4;
-/** The failures in this last part of a disruption show how it would continue. */
+/** The failures in this last part of an outage show how it would continue. */
 export const RECENT_FAILURES_MS = 30_000;
 
 export type ProbeTiming = Pick<ProbeDefinition, 'intervalMs' | 'timeoutMs' | 'task'>;
@@ -29,33 +29,33 @@ export interface FailureGroup {
 }
 
 /**
- * Groups the outages of one series into disruptions.
- * @param outages outages in order of time
+ * Groups the streaks of one series into outages.
+ * @param streaks streaks in order of time
  */
-export function groupIntoDisruptions<One extends FailureGroup>(
-  outages: readonly One[],
+export function groupIntoOutages<One extends FailureGroup>(
+  streaks: readonly One[],
   pace: ProbeTiming,
   actionsMs: readonly number[],
 ): (readonly One[])[] {
   const groups: (FailureGroup & { readonly first: number })[] = [];
-  for (const [first, { startMs, endMs, failures }] of outages.entries()) {
+  for (const [first, { startMs, endMs, failures }] of streaks.entries()) {
     let group = { first, startMs, endMs, failures };
     for (let index = groups.length - 1; index >= 0; index -= 1) {
       const earlier = groups[index];
       if (!earlier || pauseBetweenFailuresMs(earlier, group, pace) > MAX_PAUSE_MS) break;
-      if (!belongToSameDisruption(earlier, group, pace, actionsMs)) continue;
+      if (!belongToSameOutage(earlier, group, pace, actionsMs)) continue;
       const inAll = groups.splice(index).reduce((sum, one) => sum + one.failures, group.failures);
       group = { ...earlier, endMs, failures: inAll };
     }
     groups.push(group);
   }
   return groups.flatMap(({ first, failures }, index) => {
-    const own = outages.slice(first, groups[index + 1]?.first);
+    const own = streaks.slice(first, groups[index + 1]?.first);
     return failures >= MIN_FAILURES_TO_MERGE ? [own] : own.map((one) => [one]);
   });
 }
 
-/** Returns the pause between two outages, rounded to whole probe intervals so that a slightly late request does not change the result. */
+/** Returns the pause between two streaks, rounded to whole probe intervals so that a slightly late request does not change the result. */
 function pauseBetweenFailuresMs(
   { endMs = Infinity }: FailureGroup,
   { startMs }: FailureGroup,
@@ -64,7 +64,7 @@ function pauseBetweenFailuresMs(
   return Math.round((startMs - endMs) / intervalMs) * intervalMs;
 }
 
-function belongToSameDisruption(
+function belongToSameOutage(
   earlier: FailureGroup,
   later: FailureGroup,
   pace: ProbeTiming,
@@ -83,24 +83,24 @@ function belongToSameDisruption(
 }
 
 /**
- * Whether the good requests after a disruption are too few to end it, because failures like its recent ones could still follow and would be
+ * Whether the good requests after an outage are too few to end it, because failures like its recent ones could still follow and would be
  * merged with it. A single run of failures ends with the second good request. A new pod needs every part of the control plane, so the first
  * one that runs is enough.
- * @param outages the runs of consecutive failures in one disruption
+ * @param streaks the runs of consecutive failures in one outage
  * @param lastSampleMs the start of the last request of the series
  */
 export function mayContinue(
-  outages: readonly FailureGroup[],
+  streaks: readonly FailureGroup[],
   lastSampleMs: number,
   pace: ProbeTiming,
   actionsMs: readonly number[],
 ): boolean {
-  const last = outages.at(-1);
+  const last = streaks.at(-1);
   if (last?.endMs === undefined) return last !== undefined;
   if (pace.task === 'new-pod') return false;
-  if (outages.reduce((sum, { failures }) => sum + failures, 0) < MIN_FAILURES_TO_MERGE) return false;
+  if (streaks.reduce((sum, { failures }) => sum + failures, 0) < MIN_FAILURES_TO_MERGE) return false;
   const sinceMs = last.endMs - RECENT_FAILURES_MS;
-  const recent = outages.filter(({ endMs = Infinity }) => endMs >= sinceMs);
+  const recent = streaks.filter(({ endMs = Infinity }) => endMs >= sinceMs);
   const pausesMs = recent.flatMap((one, index) => {
     const later = recent[index + 1];
     return later ? pauseBetweenFailuresMs(one, later, pace) : [];
@@ -112,7 +112,7 @@ export function mayContinue(
   const next = { startMs: lastSampleMs + pace.intervalMs, failures: repeated };
   return (
     pauseBetweenFailuresMs(last, next, pace) <= usualPauseMs &&
-    belongToSameDisruption({ ...last, failures: repeated }, next, pace, actionsMs)
+    belongToSameOutage({ ...last, failures: repeated }, next, pace, actionsMs)
   );
 }
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { sampleAt } from '../../test/fixtures/runs/sample-at.ts';
 import { summarizeSamples } from '../judge/results/probe-results.ts';
 import { countOpenShiftDisruptions } from '../judge/timelines/per-second.ts';
-import { availabilityBounds, sortedByTime, outagesOf } from '../judge/timelines/series.ts';
+import { availabilityBounds, sortedByTime, streaksOf } from '../judge/timelines/series.ts';
 import type { JournalEvent, ProbeDefinition, Sample } from './events.ts';
 import { FoldingJournal, representedSampleCount } from './folding.ts';
 
@@ -46,7 +46,7 @@ test('outages, availability and latencies stay the same', () => {
   const resultOf = (samples: readonly Sample[]): unknown => {
     const { latencyMs, ...counts } = summarizeSamples(samples);
     expect(latencyMs).toEqual({ p50: 8, p95: 11, p99: 11, max: 11 });
-    const [outages, available] = [outagesOf(samples), availabilityBounds(samples)];
+    const [outages, available] = [streaksOf(samples), availabilityBounds(samples)];
     return { counts, outages, available, perSecond: countOpenShiftDisruptions(samples) };
   };
   expect(resultOf(some)).toEqual(resultOf(whole));

@@ -216,7 +216,7 @@ export class LiveState {
       .map(([name]) => name);
   }
 
-  /** Whether a series succeeds again, but not yet for long enough to end its disruption. */
+  /** Whether a series succeeds again, but not yet for long enough to end its outage. */
   get isRecovering(): boolean {
     return [...this.#series.values()].some(({ recent }) => recent.isRecovering);
   }

@@ -1,13 +1,8 @@
-// The last samples of one running series, which show whether its latest disruption is over.
+// The last samples of one running series, which show whether its latest outage is over.
 import type { ProbeDefinition, Sample } from './events.ts';
-import {
-  type FailureGroup,
-  groupIntoDisruptions,
-  mayContinue,
-  RECENT_FAILURES_MS,
-} from './failure-groups.ts';
+import { type FailureGroup, groupIntoOutages, mayContinue, RECENT_FAILURES_MS } from './failure-groups.ts';
 
-/** Covers the recent failures of a disruption and the pause that ends it. */
+/** Covers the recent failures of an outage and the pause that ends it. */
 const KEPT_MS = 2 * RECENT_FAILURES_MS;
 
 export class RecentSamples {
@@ -28,7 +23,7 @@ export class RecentSamples {
     while ((this.#samples[0]?.atMs ?? Infinity) < atMs - KEPT_MS) this.#samples.shift();
   }
 
-  /** Whether the newest request succeeded, but too few have succeeded to end the disruption before it. */
+  /** Whether the newest request succeeded, but too few have succeeded to end the outage before it. */
   get isRecovering(): boolean {
     const last = this.#samples.at(-1);
     if (!last) return false;
@@ -39,8 +34,8 @@ export class RecentSamples {
       if (ok && failed) outages.push({ ...failed, endMs: atMs });
       failed = ok ? undefined : { startMs: failed?.startMs ?? atMs, failures: (failed?.failures ?? 0) + 1 };
     }
-    // Without the injections and healings, the pause that ends a disruption is at least as long as the judge needs.
-    return groupIntoDisruptions(outages, this.#definition, []).some((group) =>
+    // Without the injections and healings, the pause that ends an outage is at least as long as the judge needs.
+    return groupIntoOutages(outages, this.#definition, []).some((group) =>
       mayContinue(group, last.atMs, this.#definition, []),
     );
   }

@@ -72,7 +72,7 @@ export async function waitForOutageToEnd(
   }).catch(() => signal.throwIfAborted());
 }
 
-/** Waits until the disruption of every probe is over and every pod is Ready again. A timeout does not throw. */
+/** Waits until the outage of every probe is over and every pod is Ready again. A timeout does not throw. */
 export async function waitForProbesToSucceed(
   live: LiveState,
   signal: AbortSignal,
@@ -83,8 +83,8 @@ export async function waitForProbesToSucceed(
     const [failing] = [...live.failingSeries, ...live.hurtPods];
     return Promise.resolve(failing === undefined ? { done: undefined } : { missing: `${failing} fails` });
   }).catch(() => signal.throwIfAborted());
-  // Failures that stopped just before the timeout still need the pause that ends their disruption.
-  await waitFor('end of every disruption', { ...limit, timeoutMs: MAX_PAUSE_MS + QUIET_PERIOD_MS }, () =>
+  // Failures that stopped just before the timeout still need the pause that ends their outage.
+  await waitFor('end of every outage', { ...limit, timeoutMs: MAX_PAUSE_MS + QUIET_PERIOD_MS }, () =>
     Promise.resolve(live.isRecovering ? { missing: 'some probes failed recently' } : { done: undefined }),
   ).catch(() => signal.throwIfAborted());
 }

@@ -12,9 +12,9 @@ const MIN_API_OUTAGE_MS = 1_000;
 /** A probe failure that starts more than this long after the API has recovered is not attributed to the API outage. */
 const MAX_FAILURE_DELAY_MS = 60_000;
 
-export function apiOutages(record: ScenarioRecord): ProbeSeries['disruptions'] {
+export function apiOutages(record: ScenarioRecord): ProbeSeries['outages'] {
   const api = probeSeriesOf(record).find(({ definition }) => isApiClientSeries(definition));
-  return api?.disruptions.filter(({ lowerMs }) => lowerMs >= MIN_API_OUTAGE_MS) ?? [];
+  return api?.outages.filter(({ lowerMs }) => lowerMs >= MIN_API_OUTAGE_MS) ?? [];
 }
 
 export function applicationResults(record: ScenarioRecord): readonly ApplicationResult[] {
@@ -26,8 +26,8 @@ export function applicationResults(record: ScenarioRecord): readonly Application
       ({ definition, samples }) =>
         definition.capability === 'own' && samples.some(({ ok, atMs }) => ok && atMs < apiOutage.startMs),
     )
-    .map(({ definition, outages }) => {
-      const own = outages.filter(
+    .map(({ definition, streaks }) => {
+      const own = streaks.filter(
         ({ startMs, lastFailedMs }) =>
           lastFailedMs >= apiOutage.startMs && startMs <= backMs + MAX_FAILURE_DELAY_MS,
       );

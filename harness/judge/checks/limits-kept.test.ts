@@ -12,7 +12,7 @@ const withLimits = (...limits: readonly string[]) =>
 test('limits are judged by the bounds of the longest outage', () => {
   const [longest] = probeSeriesOf(withLimits())
     .filter(({ definition }) => definition.capability === 'api')
-    .flatMap(({ outages }) => outages)
+    .flatMap(({ streaks }) => streaks)
     .toSorted((one, other) => other.lowerMs - one.lowerMs);
   const { lowerMs = 0, upperMs = 0 } = longest ?? {};
   expect(upperMs).toBeGreaterThan(lowerMs);
@@ -55,7 +55,7 @@ test('a series of a Service does not count if the fault hits its worker, unless 
   // The first series has the outage of the failover, and the second has none.
   const names = [
     'api-vip-new',
-    probeSeriesOf(record).find(({ outages }) => outages.length === 0)?.definition.name,
+    probeSeriesOf(record).find(({ streaks }) => streaks.length === 0)?.definition.name,
   ];
   const verdictFrom = (...workers: readonly string[]): string => {
     const asService = (probe: ProbeDefinition): ProbeDefinition => {

@@ -27,7 +27,7 @@ import {
   probeSeriesOf,
   unmeasuredPeriodsOf,
 } from '../scenario-view.ts';
-import { type Disruption, partialFailureShare } from '../timelines/disruptions.ts';
+import { type Outage, partialFailureShare } from '../timelines/disruptions.ts';
 import { toClientOutage } from '../timelines/endings.ts';
 import { failedRequestTimeMs, availabilityBounds } from '../timelines/series.ts';
 import { totalSpanMs } from '../timelines/span.ts';
@@ -142,7 +142,7 @@ function judgeBystanders(limitMs: number, record: ScenarioRecord): LimitVerdict 
 function judgeOutages(series: ProbeSeries, limitMs: number, record: ScenarioRecord): readonly LimitVerdict[] {
   const doubt = whyOutageMayBeMissed(series, limitMs);
   return [
-    ...series.disruptions.map((one) => judgeDisruption(series, one, limitMs, record)),
+    ...series.outages.map((one) => judgeOutage(series, one, limitMs, record)),
     doubt === undefined
       ? { verdict: 'pass', explanation: `${series.definition.name} had no outage.` }
       : { verdict: 'inconclusive', explanation: doubt },
@@ -170,30 +170,28 @@ function whyOutageMayBeMissed({ definition, samples }: ProbeSeries, limitMs: num
   return undefined;
 }
 
-function judgeDisruption(
+function judgeOutage(
   series: ProbeSeries,
-  disruption: Disruption,
+  outage: Outage,
   limitMs: number,
   record: ScenarioRecord,
 ): LimitVerdict {
-  const { definition, disruptions } = series;
-  const { startMs, endMs, lastFailedMs, lowerMs, upperMs, failures, samples } = disruption;
+  const { definition, outages } = series;
+  const { startMs, endMs, lastFailedMs, lowerMs, upperMs, failures, samples } = outage;
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
   // A single failed request has no length, but proves that there was an outage.
   const byLength = limitMs === 0 ? 'fail' : judgeAgainstLimit({ lowerMs, upperMs }, limitMs);
   const verdict = inconclusiveIfOverloaded(byLength, overloadPeriods(record), span, lowerMs - limitMs);
-  const isOpen = verdict === 'pass' && toClientOutage(record, series, disruption).end === 'with the repair';
-  const which = disruptions.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
+  const isOpen = verdict === 'pass' && toClientOutage(record, series, outage).end === 'with the repair';
+  const which = outages.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
   const share =
-    partialFailureShare(disruption) === undefined
-      ? ''
-      : `, in which ${failures} of ${samples} requests failed`;
+    partialFailureShare(outage) === undefined ? '' : `, in which ${failures} of ${samples} requests failed`;
   const decimals = decimalsToTellFromLimit(limitMs, lowerMs, upperMs);
   const explanation = `${which} outage of ${definition.name} was ${formatVerdictTimeRange(lowerMs, upperMs, decimals)}${share}; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
   const doubt = isOpen
     ? 'The fault was healed while the outage lasted, before the limit ran out.'
     : verdict === byLength
-      ? whyLengthIsUndecided(disruption, verdict)
+      ? whyLengthIsUndecided(outage, verdict)
       : overloadRemark(overloadPeriods(record), span);
   return {
     verdict: isOpen ? 'inconclusive' : verdict,
@@ -205,7 +203,7 @@ function judgeDisruption(
 }
 
 /** Returns a sentence, which is empty unless the verdict is inconclusive. */
-function whyLengthIsUndecided({ upperMs }: Disruption, verdict: Verdict): string {
+function whyLengthIsUndecided({ upperMs }: Outage, verdict: Verdict): string {
   if (verdict !== 'inconclusive') return '';
   return upperMs === undefined
     ? 'The record lacks the start or the end of that outage.'
@@ -213,7 +211,7 @@ function whyLengthIsUndecided({ upperMs }: Disruption, verdict: Verdict): string
 }
 
 function judgeAvailability(
-  { definition: { name, intervalMs }, samples, disruptions }: ProbeSeries,
+  { definition: { name, intervalMs }, samples, outages }: ProbeSeries,
   minAvailability: number,
   record: ScenarioRecord,
 ): LimitVerdict {
@@ -222,9 +220,9 @@ function judgeAvailability(
   if (!available) return { verdict: 'invalid', explanation: `${name} has too few samples.` };
   const { lower } = available;
   // The upper bound assumes that isolated failures lasted no time at all. That is too optimistic for many failures close together, so
-  // disruptions lower the bound.
+  // outages lower the bound.
   const watchedMs = (samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0) - unmeasuredMs;
-  const downMs = disruptions.reduce((sum, one) => sum + failedRequestTimeMs(one, intervalMs), 0);
+  const downMs = outages.reduce((sum, one) => sum + failedRequestTimeMs(one, intervalMs), 0);
   const upper = Math.max(lower, Math.min(available.upper, 1 - downMs / watchedMs));
   const decided = lower >= minAvailability ? 'pass' : 'inconclusive';
   // The limit keeps all its digits, because 99.999 % would otherwise look the same as a figure that breaks it.
@@ -233,6 +231,6 @@ function judgeAvailability(
     verdict: upper < minAvailability ? 'fail' : decided,
     summary: `${name}: at most ${formatPercent(upper)} available, limit ${limit}`,
     explanation: `${name} was available for ${formatPercent(lower)} to ${formatPercent(upper)} of the time; the limit is ${formatPercent(minAvailability)}.`,
-    moment: disruptions[0] && { fromMs: disruptions[0].startMs, toMs: disruptions.at(-1)?.endMs },
+    moment: outages[0] && { fromMs: outages[0].startMs, toMs: outages.at(-1)?.endMs },
   };
 }

@@ -31,8 +31,8 @@ export const outagesEnded = {
 } as const satisfies Check;
 
 function judgeLastOutage(series: ProbeSeries, record: ScenarioRecord): RequirementVerdict | undefined {
-  const { definition, samples, disruptions } = series;
-  const last = disruptions.at(-1);
+  const { definition, samples, outages } = series;
+  const last = outages.at(-1);
   // The measurement can stop just after a stray failure.
   if (!last || last.endMs !== undefined || last.failures === 1) return undefined;
   // The check of the promises has a violation for this outage.

@@ -138,14 +138,14 @@ function failoversWithoutOutage(
 ): ResultWithSubject[] {
   const failovers = expectedFailovers(record);
   if ('missing' in failovers || missingRequirement(record.run.topology, ['vip', 'vip limit'])) return [];
-  return promises.flatMap(({ part: { definition, phase, samples, outages } }) => {
+  return promises.flatMap(({ part: { definition, phase, samples, streaks } }) => {
     const failover =
       phase.kind === 'fault' ? failovers.find(({ fault }) => fault === phase.fault) : undefined;
     if (definition.capability !== 'api' || !failover || !isHolderLost(record, failover)) return [];
     const movedMs = earliestTakeoverMs(record, failover);
     const isAnsweredBeforeMove = ({ atMs, durationMs }: Sample): boolean =>
       atMs >= phase.since.toMs && atMs + durationMs < movedMs;
-    if (outages.length > 0 || !samples.some(isAnsweredBeforeMove)) return [];
+    if (streaks.length > 0 || !samples.some(isAnsweredBeforeMove)) return [];
     const text = `${definition.name} saw no outage although the VIP holder ${failover.holder} was cut off, so its requests did not go through the VIP`;
     return { verdict: 'invalid', subject: 'unexpected success', text };
   });

@@ -43,7 +43,7 @@ export function recoveryOf(record: ScenarioRecord): DrillResult['recovery'] {
   );
   if (!fault || series.length === 0) return undefined;
   const outages = series
-    .flatMap(({ disruptions }) => disruptions)
+    .flatMap(({ outages }) => outages)
     .filter(
       ({ lowerMs, lastFailedMs }) => lowerMs >= MIN_NOTICEABLE_OUTAGE_MS && lastFailedMs > fault.fromMs,
     );

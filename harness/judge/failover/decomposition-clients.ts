@@ -3,7 +3,7 @@ import type { ProbeDefinition } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import { formatVerdictTimeRange } from '../../util/text.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
-import { partialFailureShare, type Disruption } from '../timelines/disruptions.ts';
+import { partialFailureShare, type Outage } from '../timelines/disruptions.ts';
 import { unobservedStep, sourceClockOf, type FailoverStep } from './decomposition-term.ts';
 import type { FailoverContext } from './decomposition-view.ts';
 
@@ -58,9 +58,9 @@ function clientRecoveryStep(
 /** Returns the first outage that overlaps the time from the injection to the healing of the fault. */
 function outageOfFailover(
   { injection, untilMs }: FailoverContext,
-  { disruptions }: ProbeSeries,
-): Disruption | undefined {
-  return disruptions.find(
+  { outages }: ProbeSeries,
+): Outage | undefined {
+  return outages.find(
     ({ startMs, endMs = Infinity, uncertaintyMs = 0 }) =>
       endMs + uncertaintyMs > injection.fromMs && startMs - uncertaintyMs <= untilMs,
   );

@@ -45,7 +45,7 @@ function apiserverReadyStep(
   const series = probeSeriesOf(record).find(
     ({ definition: { capability, host } }) => capability === 'apiserver' && host === holder,
   );
-  const outage = series?.disruptions.find(
+  const outage = series?.outages.find(
     ({ startMs, endMs = Infinity }) => startMs <= healedMs && endMs > healedMs,
   );
   if (!series || outage?.endMs === undefined) return undefined;

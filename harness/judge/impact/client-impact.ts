@@ -12,7 +12,7 @@ import { deadlineEndMs } from '../promises/promise.ts';
 import type { ScenarioResult } from '../result.ts';
 import { eventsOfType, type ProbeSeries } from '../scenario-view.ts';
 import {
-  disruptionBetween,
+  outageBetween,
   partialFailureShare,
   withoutEnd,
   MIN_NOTICEABLE_OUTAGE_MS,
@@ -96,15 +96,15 @@ function worstOutage(
   series: ProbeSeries,
   { record, time, repairMs }: JudgedFaults,
 ): ClientOutage | undefined {
-  const disruptions = series.disruptions
+  const outages = series.outages
     .filter(({ startMs, endMs = Infinity }) => startMs < time.toMs && endMs > time.fromMs)
     // Cut off the part that earlier faults caused, but allow a margin: a request that was sent just before this fault can fail too.
     .flatMap((one) => {
       if (one.startMs >= time.fromMs - MIN_NOTICEABLE_OUTAGE_MS) return one;
-      const rest = disruptionBetween(series.samples, time.fromMs, one.lastFailedMs);
+      const rest = outageBetween(series.samples, time.fromMs, one.lastFailedMs);
       return rest && one.endMs === undefined ? withoutEnd(rest) : (rest ?? []);
     });
-  const all = disruptions.map((one) => toClientOutage(record, series, one));
+  const all = outages.map((one) => toClientOutage(record, series, one));
   const endless = all.find(({ end, lowerMs }) => end === 'not ended' && lowerMs > 0);
   const last = all.findLast(({ end }) => end === 'with the repair');
   const repaired = last && withEarlierBursts(last, all, series);
@@ -129,7 +129,7 @@ function withEarlierBursts(
         : later,
     last,
   );
-  const whole = disruptionBetween(samples, first.startMs, last.startMs + last.lowerMs);
+  const whole = outageBetween(samples, first.startMs, last.startMs + last.lowerMs);
   if (!whole || first === last || last.failedShare === undefined) return last;
   const { startMs, lowerMs, upperMs } = whole;
   return { ...last, startMs, lowerMs, upperMs, failedShare: partialFailureShare(whole) };
@@ -154,7 +154,7 @@ function outcomeOf(
     return { outcome: 'unclear', reason: promised.because };
   // Nothing is proven if the fault was healed before the takeover was due.
   const deadline = promised?.kind === 'limits' ? promised.deadline : undefined;
-  const isUnhurt = atRepair?.part.outages.length === 0 && (outage?.startMs ?? Infinity) >= repairMs;
+  const isUnhurt = atRepair?.part.streaks.length === 0 && (outage?.startMs ?? Infinity) >= repairMs;
   const isTooShort = isUnhurt && deadline?.after === 'fault' && deadlineEndMs(deadline) > repairMs;
   return { outcome: isTooShort ? 'unclear' : 'survives' };
 }

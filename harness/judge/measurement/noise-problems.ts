@@ -72,10 +72,10 @@ export function slowOrFailedControlSamples(
 
 /** Describes the outages that coincide with slow or failed control samples, and so may be measurement errors. */
 function describeUnreliableOutages(
-  { definition, outages }: ProbeSeries,
+  { definition, streaks }: ProbeSeries,
   troubled: readonly Sample[],
 ): string[] {
-  return outages.flatMap(({ startMs, lastFailedMs, endMs }) => {
+  return streaks.flatMap(({ startMs, lastFailedMs, endMs }) => {
     const overlapping = troubled.filter(
       ({ atMs, durationMs }) => atMs <= (endMs ?? lastFailedMs) && atMs + durationMs >= startMs,
     );

@@ -7,8 +7,8 @@ import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from '../expectations/comparison-of-states.ts';
 import type { ScenarioPhase } from '../expectations/predictions.ts';
 import { type BusyCpuPeriod, inconclusiveIfOverloaded } from '../measurement/machine.ts';
-import { disruptionsWithin } from '../timelines/disruptions.ts';
-import { longestOutageOf, type Outage } from '../timelines/series.ts';
+import { outagesWithin } from '../timelines/disruptions.ts';
+import { longestOutageOf, type Streak } from '../timelines/series.ts';
 import { spansOverlap, type Span } from '../timelines/span.ts';
 import { type DurationBounds, judgeAgainstLimit, VERDICTS } from '../verdict.ts';
 import { judgeExpectedLoss } from './expected-loss.ts';
@@ -28,7 +28,7 @@ export function judgePromise(
   promised: DesignPromise,
   starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict {
-  const longest = longestOutageOf(part.outages);
+  const longest = longestOutageOf(part.streaks);
   const figure = longest && toJudgedOutage(part, longest);
   switch (promised.kind) {
     case 'not judged':
@@ -42,7 +42,7 @@ export function judgePromise(
 
 function toJudgedOutage(
   { open }: SeriesInPhase,
-  outage: Outage,
+  outage: Streak,
   limitMs?: number,
   most?: DurationBounds,
 ): JudgedOutage {
@@ -58,7 +58,7 @@ function judgeOutageLimits(
   limits: LimitsPromise,
   starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict {
-  const { definition, phase, samples, outages } = part;
+  const { definition, phase, samples, streaks } = part;
   const { name } = definition;
   if (phase.kind === 'fault' && hasNoSamplesInPhase(part)) {
     // A fault can be healed before the next sample is due.
@@ -70,11 +70,11 @@ function judgeOutageLimits(
       text: `${name} has no samples during the fault`,
     };
   }
-  if (outages.length === 0) return { verdict: 'pass', text: `${name} never failed` };
+  if (streaks.length === 0) return { verdict: 'pass', text: `${name} never failed` };
   const { deadline } = limits;
   const lastMs = phase.endsWith === 'record' ? (samples.at(-1)?.atMs ?? Infinity) : Infinity;
-  const recoveries = new Map<Outage, PromiseVerdict>();
-  for (const outage of outages) {
+  const recoveries = new Map<Streak, PromiseVerdict>();
+  for (const outage of streaks) {
     if (!deadline || outage.startMs - (outage.uncertaintyMs ?? 0) > deadlineEndMs(deadline)) continue;
     const recovery = judgeRecovery(part, outage, deadline, starved);
     // A short outage that only happens to cross the deadline or the end of the record is judged by its length, like any later outage.
@@ -85,11 +85,11 @@ function judgeOutageLimits(
       (outage.upperMs ?? Infinity) <= limits.longestMs;
     if (recovery.verdict === 'pass' || !crosses) recoveries.set(outage, recovery);
   }
-  const singly = outages.map(
+  const singly = streaks.map(
     (outage) => recoveries.get(outage) ?? judgeOutageLength(part, outage, limits, starved),
   );
   // An outage that is too long by itself is not reported again as a sum.
-  const others = outages.filter((_, index) => singly[index]?.verdict !== 'fail');
+  const others = streaks.filter((_, index) => singly[index]?.verdict !== 'fail');
   const judged = [...singly, ...judgeTotalOutage(part, others, limits, starved)];
   const rank = ({ verdict }: PromiseVerdict): number =>
     verdict === undefined ? 0.5 : VERDICTS.indexOf(verdict);
@@ -115,7 +115,7 @@ function describeLimitTerms({ measured }: PromiseVerdict): string[] {
 /** Judges an outage that begins before the deadline. Such an outage is measured from the fault or from its healing. */
 function judgeRecovery(
   part: SeriesInPhase,
-  outage: Outage,
+  outage: Streak,
   deadline: RecoveryDeadline,
   starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict {
@@ -165,8 +165,8 @@ function judgeRecovery(
 /**
  * Whether an outage lasts until the end of the phase. Repeated failures count too, as behind a load balancer that still uses a lost server.
  */
-function lastsToEndOfPhase({ open, outages, phase, samples }: SeriesInPhase, outage: Outage): boolean {
-  if (phase.endsWith === 'record' || outage !== outages.at(-1)) return outage === open;
+function lastsToEndOfPhase({ open, streaks, phase, samples }: SeriesInPhase, outage: Streak): boolean {
+  if (phase.endsWith === 'record' || outage !== streaks.at(-1)) return outage === open;
   const recent = samples.filter(({ ok, atMs }) => !ok && atMs > phase.untilMs - 2 * ALWAYS_MERGED_PAUSE_MS);
   return (
     outage === open || (recent.length > 2 && outage.lastFailedMs > phase.untilMs - ALWAYS_MERGED_PAUSE_MS)
@@ -178,8 +178,8 @@ function lastsToEndOfPhase({ open, outages, phase, samples }: SeriesInPhase, out
  * can log in, and a load balancer may use it before its apiserver is ready. The next phase limits that outage
  * (test/fixtures/runs/cases/fails-again-at-boot.jsonl.gz).
  */
-function failedAgainAtHostBoot({ outages, phase }: SeriesInPhase, outage: Outage): boolean {
-  const { endMs: recoveredMs = phase.fromMs } = outages[outages.indexOf(outage) - 1] ?? {};
+function failedAgainAtHostBoot({ streaks, phase }: SeriesInPhase, outage: Streak): boolean {
+  const { endMs: recoveredMs = phase.fromMs } = streaks[streaks.indexOf(outage) - 1] ?? {};
   const reboots = phase.kind === 'fault' && Boolean(phase.fault?.effect?.hostsComeBack?.length);
   const isLate = outage.startMs > (phase.fromMs + phase.untilMs) / 2;
   return (
@@ -219,7 +219,7 @@ function judgeTruncatedOutage(
 /** Judges an outage that no deadline covers by its own length. */
 function judgeOutageLength(
   part: SeriesInPhase,
-  outage: Outage,
+  outage: Streak,
   { longestMs, terms, mayBeLost }: LimitsPromise,
   starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict {
@@ -272,14 +272,14 @@ function judgeOutageLength(
 /**
  * Whether the record ends during the outage, so that its length is unknown. An outage of a single failed request is assumed to end there.
  */
-function outlastsRecord({ open, phase }: SeriesInPhase, outage: Outage): boolean {
+function outlastsRecord({ open, phase }: SeriesInPhase, outage: Streak): boolean {
   return outage === open && phase.endsWith === 'record' && outage.failures > 1;
 }
 
 /** Compares the total time of all requests that failed after the deadline with its limit. Empty if the limit is met. */
 function judgeTotalOutage(
   part: SeriesInPhase,
-  outages: readonly Outage[],
+  outages: readonly Streak[],
   { totalMs, deadline, terms }: LimitsPromise,
   starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict[] {
@@ -301,7 +301,7 @@ function judgeTotalOutage(
     ({ atMs }) => !starved.some((busy) => spansOverlap(busy, { fromMs: atMs, toMs: atMs })),
   );
   // Only the failures after the deadline count, but the explanation also says when the first outage began.
-  const fromMs = part.outages[0]?.startMs ?? startMs;
+  const fromMs = part.streaks[0]?.startMs ?? startMs;
   const all = part.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
   const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
   const sum = { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs };
@@ -318,17 +318,17 @@ function judgeTotalOutage(
   ];
 }
 
-/** Narrows a time span to its large disruptions, if the remaining stray failures alone would have met the limit. */
+/** Narrows a time span to its large outages, if the remaining stray failures alone would have met the limit. */
 function trimStrayFailures({ samples, definition }: SeriesInPhase, time: Span, limitMs: number): Span {
   const { intervalMs, timeoutMs } = definition;
-  const all = disruptionsWithin(samples, definition, time);
+  const all = outagesWithin(samples, definition, time);
   const large = all.filter(({ failures }) => failures * intervalMs > timeoutMs);
   const straysMs = all.reduce((sum, one) => sum + (large.includes(one) ? 0 : one.failures * intervalMs), 0);
   const [first, last] = [large[0], large.at(-1)];
   return first && last && straysMs <= limitMs ? { fromMs: first.startMs, toMs: last.lastFailedMs } : time;
 }
 
-function outageMoment({ open, backMs }: SeriesInPhase, outage: Outage): ExpectationResult['moment'] {
+function outageMoment({ open, backMs }: SeriesInPhase, outage: Streak): ExpectationResult['moment'] {
   return { fromMs: outage.startMs, toMs: outage === open ? backMs : outage.endMs };
 }
 

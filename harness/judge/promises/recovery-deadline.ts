@@ -164,10 +164,10 @@ export function readyTimesByHost(
   healing: Span,
 ): ReadonlyMap<string, number> {
   const times = new Map<string, number>();
-  for (const { definition, disruptions } of probeSeriesOf(record)) {
+  for (const { definition, outages } of probeSeriesOf(record)) {
     const { capability, host } = definition;
     if (capability !== of || host === undefined) continue;
-    const down = disruptions.findLast(
+    const down = outages.findLast(
       ({ startMs, endMs = Infinity }) => startMs <= healing.toMs && endMs > healing.fromMs,
     );
     const readyMs = down ? (down.endMs ?? Infinity) : healing.fromMs;

@@ -259,9 +259,9 @@ function apiserverRejoinAllowance({
       isHit(host) ? atMs : [],
     );
     const othersFailMs = probeSeriesOf(record).flatMap(
-      ({ definition: { capability, host, timeoutMs }, outages }) =>
+      ({ definition: { capability, host, timeoutMs }, streaks }) =>
         capability === 'apiserver' && !isHit(host)
-          ? outages.flatMap(({ startMs, lowerMs }) =>
+          ? streaks.flatMap(({ startMs, lowerMs }) =>
               startMs > healing.fromMs && lowerMs > timeoutMs ? startMs : [],
             )
           : [],

@@ -1,23 +1,23 @@
 // Divides the samples of a series among the phases of a scenario.
 import type { ProbeDefinition, Sample } from '../../record/events.ts';
 import type { ScenarioPhase } from '../expectations/predictions.ts';
-import { type Outage, outagesOf } from '../timelines/series.ts';
+import { type Streak, streaksOf } from '../timelines/series.ts';
 import type { DesignPromise } from './promise.ts';
 
 export interface SeriesInPhase {
   readonly definition: ProbeDefinition;
   readonly phase: ScenarioPhase;
   readonly samples: readonly Sample[];
-  /** The outages, cut off at the start and end of the phase. */
-  readonly outages: readonly Outage[];
-  /** The last outage, if it lasts beyond the phase. */
-  readonly open: Outage | undefined;
-  /** When the `open` outage ended. Undefined if it never ended. */
+  /** The streaks, cut off at the start and end of the phase. */
+  readonly streaks: readonly Streak[];
+  /** The last streak, if it lasts beyond the phase. */
+  readonly open: Streak | undefined;
+  /** When the `open` streak ended. Undefined if it never ended. */
   readonly backMs: number | undefined;
 }
 
 /**
- * Assigns each sample to the phase in which it started. An outage that begins with a request in flight at the end of a phase belongs to the
+ * Assigns each sample to the phase in which it started. A streak that begins with a request in flight at the end of a phase belongs to the
  * next phase.
  */
 export function splitSeriesByPhase(
@@ -42,31 +42,31 @@ export function splitSeriesByPhase(
     const edge = (atMs: number | undefined): { atMs: number; ok: true }[] =>
       atMs === undefined ? [] : [{ atMs, ok: true }];
     const last = samples.at(-1);
-    const outages = outagesSplitAtDeadline(promises[index], phase, [
+    const streaks = streaksSplitAtDeadline(promises[index], phase, [
       ...edge(before?.atMs ?? (samples[0] && samples[0].atMs - definition.intervalMs)),
       ...samples,
       ...edge(after?.atMs ?? (last && last.atMs + definition.intervalMs)),
     ]);
-    // If requests succeed again only after the healing has begun, the healing may be the reason, so the outage counts as open.
+    // If requests succeed again only after the healing has begun, the healing may be the reason, so the streak counts as open.
     const isOpen = last?.ok === false && (phase.endsWith === 'return' || after?.ok !== true);
-    return { definition, phase, samples, outages, open: isOpen ? outages.at(-1) : undefined, backMs };
+    return { definition, phase, samples, streaks, open: isOpen ? streaks.at(-1) : undefined, backMs };
   });
 }
 
 /**
- * Computes the outages of a phase. The last success before a deadline always ends an outage, even if it is an isolated success, so that
+ * Computes the streaks of a phase. The last success before a deadline always ends a streak, even if it is an isolated success, so that
  * earlier failures cannot change how later failures are judged.
  */
-function outagesSplitAtDeadline(
+function streaksSplitAtDeadline(
   promised: DesignPromise | undefined,
   phase: ScenarioPhase,
   samples: readonly Pick<Sample, 'atMs' | 'ok'>[],
-): Outage[] {
+): Streak[] {
   const deadline = promised?.kind === 'limits' ? promised.deadline : undefined;
   const earliestMs = deadline ? deadline.since.fromMs + deadline.withinMs : Infinity;
   const last =
     earliestMs < phase.untilMs ? samples.findLastIndex(({ ok, atMs }) => ok && atMs <= earliestMs) : -1;
   return last === -1
-    ? outagesOf(samples)
-    : [...outagesOf(samples.slice(0, last + 1)), ...outagesOf(samples.slice(last))];
+    ? streaksOf(samples)
+    : [...streaksOf(samples.slice(0, last + 1)), ...streaksOf(samples.slice(last))];
 }

@@ -7,7 +7,7 @@ import { allowedOutageMs } from '../../model/worst-case.ts';
 import { cpuSaturatedPeriods, type BusyCpuPeriod } from '../measurement/machine.ts';
 import { eventsOfType, probeSeriesOf } from '../scenario-view.ts';
 import { didEtcdElectLeader } from '../timelines/elections.ts';
-import { type Outage, outagesOf } from '../timelines/series.ts';
+import { type Streak, streaksOf } from '../timelines/series.ts';
 import { spanLengthMs, spansOverlap, type Span } from '../timelines/span.ts';
 import { judgePromise, type PromiseVerdict } from './promise-verdict.ts';
 import type { SeriesInPhase } from './series-in-phase.ts';
@@ -22,7 +22,7 @@ const CAUSE_TO_FAILURE_MS = 3_000;
 
 export interface PromiseVerdictWithStalls extends PromiseVerdict {
   /** The outages that were excused as stalls of the lab. */
-  readonly stalls?: readonly Outage[];
+  readonly stalls?: readonly Streak[];
 }
 
 /** Judges a promise. If it does not pass, judges it again without the stalls that the lab caused. */
@@ -34,12 +34,12 @@ export function judgeIgnoringLabStalls(
 ): PromiseVerdictWithStalls {
   const withStalls = judgePromise(part, promised, starved);
   if ((withStalls.verdict ?? 'pass') === 'pass' || !canExcuseStalls(part)) return withStalls;
-  const stalls = findLabStalls(record, part.definition, part.outages);
+  const stalls = findLabStalls(record, part.definition, part.streaks);
   if (stalls.length === 0) return withStalls;
   const samples = withoutFailuresIn(stalls, part.samples);
-  const outages = part.outages.filter((outage) => !stalls.includes(outage));
-  const open = outages.find((outage) => outage === part.open);
-  const without = judgePromise({ ...part, samples, outages, open }, promised, starved);
+  const streaks = part.streaks.filter((streak) => !stalls.includes(streak));
+  const open = streaks.find((streak) => streak === part.open);
+  const without = judgePromise({ ...part, samples, streaks, open }, promised, starved);
   if (without.verdict !== 'pass') return withStalls;
   if (areEnoughSamplesLeft(samples, part.samples)) return { ...without, stalls };
   return {
@@ -57,11 +57,11 @@ export function samplesWithoutLabStalls(
   definition: ProbeDefinition,
   all: readonly Sample[],
 ): readonly Sample[] {
-  const samples = withoutFailuresIn(findLabStalls(record, definition, outagesOf(all)), all);
+  const samples = withoutFailuresIn(findLabStalls(record, definition, streaksOf(all)), all);
   return areEnoughSamplesLeft(samples, all) ? samples : all;
 }
 
-function withoutFailuresIn(stalls: readonly Outage[], samples: readonly Sample[]): readonly Sample[] {
+function withoutFailuresIn(stalls: readonly Streak[], samples: readonly Sample[]): readonly Sample[] {
   return samples.filter(
     ({ ok, atMs }) =>
       ok || !stalls.some(({ startMs, lastFailedMs }) => atMs >= startMs && atMs <= lastFailedMs),
@@ -90,20 +90,20 @@ function canExcuseStalls({ definition, phase }: SeriesInPhase): boolean {
   );
 }
 
-/** Returns the outages that are stalls of the lab: only timeouts, while all cores were busy and answers were merely slow. */
+/** Returns the streaks that are stalls of the lab: only timeouts, while all cores were busy and answers were merely slow. */
 function findLabStalls(
   record: ScenarioRecord,
   { name, timeoutMs, capability }: ProbeDefinition,
-  outages: readonly Outage[],
-): readonly Outage[] {
+  streaks: readonly Streak[],
+): readonly Streak[] {
   const saturated = cpuSaturatedPeriods(record);
-  const { disruptions = [], samples = [] } =
+  const { outages = [], samples = [] } =
     probeSeriesOf(record).find(({ definition }) => definition.name === name) ?? {};
-  return outages.filter((outage) => {
-    const whole = disruptions.findLast(({ startMs }) => startMs <= outage.startMs) ?? outage;
-    const time = { fromMs: outage.startMs, toMs: outage.lastFailedMs + timeoutMs };
-    const hasOnlyTimeouts = [...outage.failureKinds.keys()].every((kind) => kind === 'timeout');
-    const server = samples.find(({ atMs }) => atMs === outage.startMs)?.answeredBy;
+  return streaks.filter((streak) => {
+    const whole = outages.findLast(({ startMs }) => startMs <= streak.startMs) ?? streak;
+    const time = { fromMs: streak.startMs, toMs: streak.lastFailedMs + timeoutMs };
+    const hasOnlyTimeouts = [...streak.failureKinds.keys()].every((kind) => kind === 'timeout');
+    const server = samples.find(({ atMs }) => atMs === streak.startMs)?.answeredBy;
     return (
       hasOnlyTimeouts &&
       isEvidenceThroughout(saturated, time) &&
@@ -115,12 +115,12 @@ function findLabStalls(
 
 /**
  * Whether the API was only slow: the VIP and the etcd leader stayed in place, and the probe with the long timeout got every answer.
- * @param disruption the disruption that contains `time`
+ * @param outage the outage that contains `time`
  * @param server the apiserver to which the first failed request went, if that is known
  */
 function wasApiOnlySlow(
   record: ScenarioRecord,
-  disruption: Outage,
+  outage: Streak,
   time: Span,
   timeoutMs: number,
   server: string | undefined,
@@ -136,8 +136,7 @@ function wasApiOnlySlow(
   if (!hasAnsweredAll(latencySeries.samples, time)) return false;
   // A short stall can fall between two requests of the latency probe. A longer stall must show as late answers, or else requests were lost.
   const isShort =
-    spanLengthMs(time) - timeoutMs < latencySeries.definition.intervalMs &&
-    disruption.lowerMs <= MAX_STALL_MS;
+    spanLengthMs(time) - timeoutMs < latencySeries.definition.intervalMs && outage.lowerMs <= MAX_STALL_MS;
   if (isShort || isEvidenceThroughout(lateAnswerSpans(latencySeries.samples, timeoutMs), time)) return true;
   // Behind a balancer, the latency probe may use another apiserver (test/fixtures/runs/cases/stall-behind-a-balancer.jsonl.gz).
   const { samples: direct = [] } =
@@ -145,7 +144,7 @@ function wasApiOnlySlow(
       ({ definition }) => definition.capability === 'apiserver' && definition.host === server,
     ) ?? {};
   return (
-    disruption.lowerMs <= MAX_STALL_MS &&
+    outage.lowerMs <= MAX_STALL_MS &&
     hasAnsweredAll(direct, time) &&
     isEvidenceThroughout(lateAnswerSpans(direct, timeoutMs), time)
   );

@@ -22,7 +22,7 @@ export function datedClusterChanges(record: ScenarioRecord): readonly ClusterCha
     const isApiserver = change.program === APISERVER_PROGRAM;
     if (change.host === undefined || !(isApiserver || change.what === 'not ready')) return change;
     const series = apiservers.filter(({ definition }) => definition.host === change.host);
-    const stops = series.flatMap(({ outages }) => outages.map(({ startMs }) => startMs));
+    const stops = series.flatMap(({ streaks }) => streaks.map(({ startMs }) => startMs));
     // The apiserver may have stopped more than once, so ignore the stops before its previous change.
     const earliestMs = Math.max(
       change.atMs - MAX_POD_REPORT_DELAY_MS,

@@ -26,14 +26,14 @@ const DEGRADATION_TESTS: Readonly<
 export function findApiDegradations(record: ScenarioRecord): readonly ApiDegradation[] {
   const series = probeSeriesOf(record);
   return Object.entries(DEGRADATION_TESTS).flatMap(([kind, isIncluded]) => {
-    const found = series.flatMap(({ definition, samples, outages }) =>
+    const found = series.flatMap(({ definition, samples, streaks }) =>
       samples
         .filter((one) => isIncluded(definition, one))
         // Requests that are slow because they wait for the end of an outage belong to that outage.
         .filter(
           ({ atMs }) =>
             kind !== 'slow' ||
-            !outages.some(
+            !streaks.some(
               ({ startMs, endMs = Infinity }) => startMs <= atMs && atMs <= endMs + definition.timeoutMs,
             ),
         )

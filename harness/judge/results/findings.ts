@@ -83,10 +83,10 @@ export function describeConfirmedLosses({ impact = [], expectations = [] }: Scen
  */
 function describeMisleadingHealth(record: ScenarioRecord, phase: ScenarioPhase): string[] {
   const useless = phase.predictions.flatMap(({ works, capability }) => (works === false ? capability : []));
-  const { outages = [] } =
+  const { streaks = [] } =
     probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-write') ?? {};
   const writes = longestOutageOf(
-    outages.filter((one) => one.startMs <= phase.untilMs && one.lastFailedMs >= phase.since.fromMs),
+    streaks.filter((one) => one.startMs <= phase.untilMs && one.lastFailedMs >= phase.since.fromMs),
   );
   if (!writes || !useless.includes('api-write')) return [];
   const apiservers = probeSeriesOf(record).filter(

@@ -4,13 +4,13 @@ import { describeSampleFailure } from '../../record/failures.ts';
 import { groupBy } from '../../util/grouped.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
-import type { Disruption } from '../timelines/disruptions.ts';
+import type { Outage } from '../timelines/disruptions.ts';
 
 export function outageResults(record: ScenarioRecord): OutageResult[] {
-  return probeSeriesOf(record).flatMap((series) => series.disruptions.map(outageResultConverter(series)));
+  return probeSeriesOf(record).flatMap((series) => series.outages.map(outageResultConverter(series)));
 }
 
-function outageResultConverter({ definition, samples }: ProbeSeries): (outage: Disruption) => OutageResult {
+function outageResultConverter({ definition, samples }: ProbeSeries): (outage: Outage) => OutageResult {
   const failed = samples.filter(({ ok }) => !ok);
   return ({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, samples: count, failureKinds }) => {
     const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);

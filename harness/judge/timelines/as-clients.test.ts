@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Sample } from '../../record/events.ts';
 import { excuseBriefThrottling } from './as-clients.ts';
-import { outagesOf } from './series.ts';
+import { streaksOf } from './series.ts';
 import { wrongRejectionTimesMs } from './unmeasured.ts';
 
 const STATUS: Readonly<Record<string, number>> = { t: 429, u: 401, x: 500 };
@@ -27,7 +27,7 @@ test.each([
   [`.${'t'.repeat(21)}.`, [2_000]],
   ['.txt.', [200]],
 ])('throttling is an outage only if a retry would fail too: %s', (pattern, lengthsMs) => {
-  expect(outagesOf(excuseBriefThrottling(samples(pattern))).map(({ lowerMs }) => lowerMs)).toEqual(lengthsMs);
+  expect(streaksOf(excuseBriefThrottling(samples(pattern))).map(({ lowerMs }) => lowerMs)).toEqual(lengthsMs);
 });
 
 test.each([

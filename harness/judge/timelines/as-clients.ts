@@ -1,7 +1,7 @@
 // Adjusts the samples and outages of a series to what a real client would experience.
 import { isApiserverDraining } from '../../record/failures.ts';
 import type { ProbeDefinition, Sample } from '../../record/observations.ts';
-import type { Outage } from './series.ts';
+import type { Streak } from './series.ts';
 
 /** Clients retry a throttled request after this time, which is the apiserver's shortest Retry-After. */
 const THROTTLED_RETRY_MS = 1_000;
@@ -41,7 +41,7 @@ export function excuseBriefThrottling(samples: readonly Sample[]): readonly Samp
  * Widens the bounds of outages by the duration of requests, because a sample has the timestamp of its start. The first failed sample may
  * have started before the outage, and the first good sample may have waited for the outage to end.
  */
-export function widenByRequestDuration<One extends Outage>(
+export function widenByRequestDuration<One extends Streak>(
   { usualMs }: ProbeDefinition,
   samples: readonly Sample[],
   outages: readonly One[],

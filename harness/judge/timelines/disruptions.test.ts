@@ -1,24 +1,20 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
-import { type Disruption, disruptionsOf } from './disruptions.ts';
+import { type Outage, outagesOf } from './disruptions.ts';
 
 /** @param pattern one character for each request: X failed */
-function disruptionsIn(pattern: string, intervalMs = 100, actionsMs: readonly number[] = []): Disruption[] {
+function disruptionsIn(pattern: string, intervalMs = 100, actionsMs: readonly number[] = []): Outage[] {
   return disruptionsAtEnd(pattern + '.'.repeat(100), intervalMs, actionsMs);
 }
 
-function disruptionsAtEnd(
-  pattern: string,
-  intervalMs = 100,
-  actionsMs: readonly number[] = [],
-): Disruption[] {
+function disruptionsAtEnd(pattern: string, intervalMs = 100, actionsMs: readonly number[] = []): Outage[] {
   const samples = `.${pattern}`.split('').map((mark, index) => sampleAt(index * intervalMs, mark !== 'X'));
-  return disruptionsOf(samples, { intervalMs, timeoutMs: 1_000 }, actionsMs);
+  return outagesOf(samples, { intervalMs, timeoutMs: 1_000 }, actionsMs);
 }
 
 const burst = (failed: number, served: number): string => 'X'.repeat(failed) + '.'.repeat(served);
-const lengthsOf = (all: readonly Disruption[]): number[] => all.map(({ lowerMs }) => lowerMs);
+const lengthsOf = (all: readonly Outage[]): number[] => all.map(({ lowerMs }) => lowerMs);
 
 test.each([1, 2, 5, 10, 20, 40])('a third of the requests, in bursts of %i, are one disruption', (failed) => {
   const [only, ...others] = disruptionsIn(burst(failed, 2 * failed).repeat(200 / failed));

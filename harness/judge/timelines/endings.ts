@@ -1,23 +1,19 @@
-// Finds how a disruption ended. Only a disruption that ended by itself has a length that says something about the cluster.
+// Finds how an outage ended. Only an outage that ended by itself has a length that says something about the cluster.
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
 import { MAX_PAUSE_MS } from '../../record/failure-groups.ts';
 import { drillPlanOf } from '../drill/view.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, type ProbeSeries } from '../scenario-view.ts';
 import type { ClientOutage } from '../violations/schema.ts';
-import { type Disruption, disruptionBetween, disruptionsOf, partialFailureShare } from './disruptions.ts';
+import { type Outage, outageBetween, outagesOf, partialFailureShare } from './disruptions.ts';
 
 /** A healing breaks the requests in flight, so failures that begin less than a timeout, or this time, before it may be its effect. */
 const MAX_IN_FLIGHT_MS = 3_000;
 /** holdfast records that it has cleared stale ARP entries up to this long after it began to. */
 const ARP_FLUSH_MS = 1_000;
 
-export function toClientOutage(
-  record: ScenarioRecord,
-  series: ProbeSeries,
-  disruption: Disruption,
-): ClientOutage {
-  const { startMs, endMs, lowerMs, upperMs } = disruption;
-  const seen = { startMs, lowerMs, upperMs, failedShare: partialFailureShare(disruption) };
+export function toClientOutage(record: ScenarioRecord, series: ProbeSeries, outage: Outage): ClientOutage {
+  const { startMs, endMs, lowerMs, upperMs } = outage;
+  const seen = { startMs, lowerMs, upperMs, failedShare: partialFailureShare(outage) };
   // An interrupted scenario did not wait for the recovery.
   const isComplete = record.finished !== undefined && record.finished.error === undefined;
   if (endMs === undefined) return { ...seen, end: 'not ended', ...(!isComplete && { isCutOff: true }) };
@@ -28,25 +24,25 @@ export function toClientOutage(
     ...eventsOfType(record.events, 'vip.misled').map(({ atMs }) => atMs - ARP_FLUSH_MS),
   ]
     .toSorted((one, other) => one - other)
-    .findLast((atMs) => wasOpenAt(atMs, series, disruption));
+    .findLast((atMs) => wasOpenAt(atMs, series, outage));
   if (repairMs === undefined) return { ...seen, end: 'by itself' };
   // If all requests failed until the repair, those that succeed during the recovery do not make it a partial outage.
   const isTotal =
-    partialFailureShare(disruptionBetween(series.samples, startMs, repairMs) ?? disruption) === undefined;
+    partialFailureShare(outageBetween(series.samples, startMs, repairMs) ?? outage) === undefined;
   return { ...seen, ...(isTotal && { failedShare: undefined }), end: 'with the repair', repairMs };
 }
 
-/** Whether the disruption would have no end if the record had stopped at that time. */
+/** Whether the outage would have no end if the record had stopped at that time. */
 function wasOpenAt(
   atMs: number,
   { definition, samples }: ProbeSeries,
-  { startMs, endMs = Infinity, failures, samples: all }: Disruption,
+  { startMs, endMs = Infinity, failures, samples: all }: Outage,
 ): boolean {
   if (startMs > atMs - Math.min(definition.timeoutMs, MAX_IN_FLIGHT_MS) || endMs < atMs - MAX_PAUSE_MS)
     return false;
   if (endMs >= atMs || failures === all) return endMs >= atMs;
   const before = samples.filter((one) => one.atMs >= startMs && one.atMs < atMs);
-  const last = disruptionsOf(before, definition).at(-1);
+  const last = outagesOf(before, definition).at(-1);
   return last !== undefined && last.startMs < endMs && last.endMs === undefined;
 }
 

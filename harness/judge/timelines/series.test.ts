@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
-import { outagesOf, consecutiveFailureRuns, mergeOutages } from './series.ts';
+import { streaksOf, consecutiveFailureRuns, mergeStreaks } from './series.ts';
 
 /** One character per 100 ms: "+" is a success, "-" a failure, " " no sample. */
 function series(picture: string): Sample[] {
@@ -23,13 +23,13 @@ describe('outages', () => {
     ['+-+-+', [{ startMs: 100 }, { startMs: 300 }]],
     ['+  --  +', [{ lowerMs: 100, upperMs: 700 }]],
   ])('in "%s" are found with their bounds', (picture, expected) => {
-    const outages = outagesOf(series(picture));
+    const outages = streaksOf(series(picture));
     expect(outages).toHaveLength(expected.length);
     expect(outages).toMatchObject(expected);
   });
 
   test('do not end with one lucky answer, whose time is not part of them', () => {
-    expect(outagesOf(series('+---+---+'))).toMatchObject([
+    expect(streaksOf(series('+---+---+'))).toMatchObject([
       { startMs: 100, endMs: 800, failures: 6, lowerMs: 500, upperMs: 700 },
     ]);
   });
@@ -38,7 +38,7 @@ describe('outages', () => {
     ['two answers', '+----++----+', 2],
     ['answers that are not rare', '+-+-+-+-+-+', 5],
   ])('end with %s', (_, picture, outages) => {
-    expect(outagesOf(series(picture))).toHaveLength(outages);
+    expect(streaksOf(series(picture))).toHaveLength(outages);
   });
 
   test('count failures by kind, also when they are merged', () => {
@@ -49,7 +49,7 @@ describe('outages', () => {
       sampleAt(300, false),
       { atMs: 400, ok: false, durationMs: 5 },
     ];
-    const outage = consecutiveFailureRuns(samples).reduce(mergeOutages);
+    const outage = consecutiveFailureRuns(samples).reduce(mergeStreaks);
     expect(outage.failureKinds).toEqual(
       new Map([
         ['refused', 1],
@@ -87,7 +87,7 @@ describe('for any outage and probe interval', () => {
   test('the bounds contain the true length and differ by at most two intervals and the lateness', () => {
     fc.assert(
       fc.property(observed, ({ shuffled, intervalMs, lengthMs }) => {
-        const outages = outagesOf(shuffled);
+        const outages = streaksOf(shuffled);
         if (lengthMs > intervalMs + 3) expect(outages).toHaveLength(1);
         expect(outages.length).toBeLessThanOrEqual(1);
         for (const { lowerMs, upperMs = NaN } of outages) {
@@ -102,7 +102,7 @@ describe('for any outage and probe interval', () => {
   test('the order of the samples does not matter', () => {
     fc.assert(
       fc.property(observed, ({ samples, shuffled }) => {
-        expect(outagesOf(shuffled)).toEqual(outagesOf(samples));
+        expect(streaksOf(shuffled)).toEqual(streaksOf(samples));
       }),
     );
   });
@@ -110,8 +110,8 @@ describe('for any outage and probe interval', () => {
   test('lost samples only widen the bounds', () => {
     fc.assert(
       fc.property(observed, fc.integer({ min: 2, max: 9 }), ({ samples }, nth) => {
-        const [whole] = outagesOf(samples);
-        const [thinned] = outagesOf(samples.filter((_, index) => index % nth !== 0));
+        const [whole] = streaksOf(samples);
+        const [thinned] = streaksOf(samples.filter((_, index) => index % nth !== 0));
         if (!whole || !thinned) return;
         expect(thinned.lowerMs).toBeLessThanOrEqual(whole.lowerMs);
         expect(thinned.upperMs ?? Infinity).toBeGreaterThanOrEqual(whole.upperMs ?? Infinity);
@@ -126,7 +126,7 @@ describe('for any series', () => {
   test('every failed sample belongs to exactly one outage', () => {
     fc.assert(
       fc.property(marks, (picture) => {
-        const failures = outagesOf(series(picture.join(''))).reduce(
+        const failures = streaksOf(series(picture.join(''))).reduce(
           (sum, outage) => sum + outage.failures,
           0,
         );
@@ -138,7 +138,7 @@ describe('for any series', () => {
   test('an outage is as long as its failed samples, and has no two answers in a row', () => {
     fc.assert(
       fc.property(marks, (picture) => {
-        for (const { startMs, lastFailedMs, lowerMs, failures } of outagesOf(series(picture.join('')))) {
+        for (const { startMs, lastFailedMs, lowerMs, failures } of streaksOf(series(picture.join('')))) {
           expect(lowerMs).toBe(100 * (failures - 1));
           expect(picture.slice(startMs / 100, lastFailedMs / 100).join('')).not.toContain('++');
         }

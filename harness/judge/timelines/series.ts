@@ -1,68 +1,68 @@
-// Computes outages and availability from the samples of one series, which may be in any order.
+// Computes streaks and availability from the samples of one series, which may be in any order.
 //
-// An outage is a period in which new requests fail. Samples show its start and end only to within the time between two samples, so its
+// A streak is a period in which every new request fails. Samples show its start and end only to within the time between two samples, so its
 // duration has a lower and an upper bound.
 import type { FailureKind, Sample } from '../../record/events.ts';
 import { representedSampleCount } from '../../record/folding.ts';
 import type { OutageResult } from '../result.ts';
 
-/** The fields that outages are computed from. The samples of other tools have these fields too (bench/peers-clients.ts). */
+/** The fields that streaks are computed from. The samples of other tools have these fields too (bench/peers-clients.ts). */
 type SampleResult = Pick<Sample, 'atMs' | 'uncertaintyMs' | 'ok' | 'failure' | 'folded'>;
 
-/** An outage as in result.json, with the additional fields that checks need. */
-export interface Outage extends Omit<
+/** It has the fields of an outage in result.json, and those that checks need. */
+export interface Streak extends Omit<
   OutageResult,
   'probe' | 'samples' | 'cause' | 'reason' | 'failureKind' | 'status' | 'failureKinds'
 > {
   /** The start of the last failed sample. */
   readonly lastFailedMs: number;
-  /** The start of the last good sample before the outage, or undefined if there is none. */
+  /** The start of the last good sample before the streak, or undefined if there is none. */
   readonly lastGoodMs: number | undefined;
   readonly failureKinds: ReadonlyMap<FailureKind, number>;
   /**
-   * The uncertainty of the outage's timestamps compared with other clocks. Absent if they are exact. `lowerMs` and `upperMs` are not
+   * The uncertainty of the streak's timestamps compared with other clocks. Absent if they are exact. `lowerMs` and `upperMs` are not
    * affected, because they are durations on the sampler's own clock.
    */
   readonly uncertaintyMs?: number;
 }
 
-/** An isolated success does not end an outage if at least this many requests of the outage failed for each such success. */
+/** An isolated success does not end a streak if at least this many requests of the streak failed for each such success. */
 const FAILURES_PER_ISOLATED_SUCCESS = 4;
 
-/** Returns the outages of one series, in order of time. Isolated successes within an outage do not count towards its length. */
-export function outagesOf(samples: readonly SampleResult[]): Outage[] {
-  const outages: { readonly outage: Outage; readonly lucky: number; readonly servedMs: number }[] = [];
+/** Returns the streaks of one series, in order of time. Isolated successes within a streak do not count towards its length. */
+export function streaksOf(samples: readonly SampleResult[]): Streak[] {
+  const streaks: { readonly streak: Streak; readonly lucky: number; readonly servedMs: number }[] = [];
   // A folded sample stands for many answers, so it is never an isolated success.
   const folded = new Set<number | undefined>(samples.flatMap((one) => (one.folded ? one.atMs : [])));
   for (const next of consecutiveFailureRuns(samples)) {
-    const last = outages.at(-1);
+    const last = streaks.at(-1);
     const isLucky =
       last !== undefined &&
-      last.outage.endMs === next.lastGoodMs &&
+      last.streak.endMs === next.lastGoodMs &&
       !folded.has(next.lastGoodMs) &&
-      last.outage.failures + next.failures >= FAILURES_PER_ISOLATED_SUCCESS * (last.lucky + 1);
+      last.streak.failures + next.failures >= FAILURES_PER_ISOLATED_SUCCESS * (last.lucky + 1);
     if (isLucky) {
-      outages[outages.length - 1] = {
-        outage: mergeOutages(last.outage, next),
+      streaks[streaks.length - 1] = {
+        streak: mergeStreaks(last.streak, next),
         lucky: last.lucky + 1,
-        servedMs: last.servedMs + (next.startMs - last.outage.lastFailedMs) / 2,
+        servedMs: last.servedMs + (next.startMs - last.streak.lastFailedMs) / 2,
       };
-    } else outages.push({ outage: next, lucky: 0, servedMs: 0 });
+    } else streaks.push({ streak: next, lucky: 0, servedMs: 0 });
   }
-  return outages.map(({ outage, servedMs }) => ({
-    ...outage,
-    lowerMs: outage.lowerMs - servedMs,
-    upperMs: outage.upperMs === undefined ? undefined : outage.upperMs - servedMs,
+  return streaks.map(({ streak, servedMs }) => ({
+    ...streak,
+    lowerMs: streak.lowerMs - servedMs,
+    upperMs: streak.upperMs === undefined ? undefined : streak.upperMs - servedMs,
   }));
 }
 
-/** Returns each run of consecutive failed samples as an outage. */
-export function consecutiveFailureRuns(samples: readonly SampleResult[]): Outage[] {
-  const gaps: Outage[] = [];
+/** Returns each run of consecutive failed samples as a streak. */
+export function consecutiveFailureRuns(samples: readonly SampleResult[]): Streak[] {
+  const gaps: Streak[] = [];
   let lastGood: SampleResult | undefined;
   let failed: SampleResult[] = [];
   const close = (end: SampleResult | undefined): void => {
-    if (failed.length > 0) gaps.push(outageFromFailedSamples(failed, lastGood, end));
+    if (failed.length > 0) gaps.push(streakOfFailedSamples(failed, lastGood, end));
     failed = [];
   };
   for (const sample of sortedByTime(samples)) {
@@ -75,11 +75,11 @@ export function consecutiveFailureRuns(samples: readonly SampleResult[]): Outage
   return gaps;
 }
 
-function outageFromFailedSamples(
+function streakOfFailedSamples(
   failed: readonly SampleResult[],
   lastGood: SampleResult | undefined,
   end: SampleResult | undefined,
-): Outage {
+): Streak {
   const failureKinds = new Map<FailureKind, number>();
   for (const sample of failed) {
     const { failure = 'other' } = sample;
@@ -94,13 +94,13 @@ function outageFromFailedSamples(
 }
 
 function maxClockUncertainty(
-  stamps: readonly (SampleResult | Outage | undefined)[],
-): Pick<Outage, 'uncertaintyMs'> {
+  stamps: readonly (SampleResult | Streak | undefined)[],
+): Pick<Streak, 'uncertaintyMs'> {
   const uncertaintyMs = stamps.reduce((most, stamp) => Math.max(most, stamp?.uncertaintyMs ?? 0), 0);
   return uncertaintyMs > 0 ? { uncertaintyMs } : {};
 }
 
-export function mergeOutages(one: Outage, next: Outage): Outage {
+export function mergeStreaks(one: Streak, next: Streak): Streak {
   const failureKinds = new Map(one.failureKinds);
   for (const [kind, count] of next.failureKinds)
     failureKinds.set(kind, (failureKinds.get(kind) ?? 0) + count);
@@ -116,7 +116,7 @@ export function mergeOutages(one: Outage, next: Outage): Outage {
   });
 }
 
-function withDurationBounds(seen: Omit<Outage, 'lowerMs' | 'upperMs'>): Outage {
+function withDurationBounds(seen: Omit<Streak, 'lowerMs' | 'upperMs'>): Streak {
   const { startMs, lastFailedMs, lastGoodMs, endMs } = seen;
   return {
     ...seen,
@@ -157,14 +157,14 @@ export function availabilityBounds(
   return { lower: Math.max(0, 1 - possiblyDownMs / measuredMs), upper: 1 - certainlyDownMs / measuredMs };
 }
 
-/** Returns the outage with the highest lower bound. */
-export function longestOutageOf<One extends Pick<Outage, 'lowerMs'>>(
-  outages: readonly One[],
+/** Returns the streak or outage with the highest lower bound. */
+export function longestOutageOf<One extends Pick<Streak, 'lowerMs'>>(
+  streaks: readonly One[],
 ): One | undefined {
-  return outages.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
+  return streaks.toSorted((one, other) => other.lowerMs - one.lowerMs)[0];
 }
 
-/** Returns how long the failed requests of an outage would have lasted at least, if they had been consecutive. */
-export function failedRequestTimeMs({ failures }: Pick<Outage, 'failures'>, intervalMs: number): number {
+/** Returns how long the failed requests of a streak would have lasted at least, if they had been consecutive. */
+export function failedRequestTimeMs({ failures }: Pick<Streak, 'failures'>, intervalMs: number): number {
   return (failures - 1) * intervalMs;
 }

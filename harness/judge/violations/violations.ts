@@ -3,7 +3,7 @@ import type { ProbedCapability, ScenarioRecord } from '../../record/events.ts';
 import type { RequirementVerdict } from '../check.ts';
 import type { OutageResult, ScenarioResult } from '../result.ts';
 import { type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
-import { type Disruption, disruptionBetween, withoutEnd } from '../timelines/disruptions.ts';
+import { type Outage, outageBetween, withoutEnd } from '../timelines/disruptions.ts';
 import { toClientOutage } from '../timelines/endings.ts';
 import type { Span } from '../timelines/span.ts';
 import { HARMS_BY_SEVERITY, HARM_BY_SUBJECT, type Violation, type ViolationSubject } from './schema.ts';
@@ -30,7 +30,7 @@ export function toViolation(record: ScenarioRecord, check: string, breach: Requi
   const harm = HARM_BY_SUBJECT[subject];
   const found = { check, harm, subject, probe, summary, explanation, reason, moment, measured };
   const series = probeSeriesOf(record).find(({ definition }) => definition.name === probe);
-  const lost = series && harm === 'outage' ? disruptionDuring(series, violationTimeSpan(found)) : undefined;
+  const lost = series && harm === 'outage' ? outageDuring(series, violationTimeSpan(found)) : undefined;
   if (!series || !lost) return found;
   const disruption = toClientOutage(record, series, lost);
   if (lost.endMs !== undefined || disruption.isCutOff) return { ...found, disruption };
@@ -39,15 +39,15 @@ export function toViolation(record: ScenarioRecord, check: string, breach: Requi
 }
 
 /**
- * Returns the disruption at the time of a violation. Several disruptions are merged, because together they can break a limit for the total.
+ * Returns the outage at the time of a violation. Several outages are merged, because together they can break a limit for the total.
  */
-function disruptionDuring(series: ProbeSeries, { fromMs, toMs }: Span): Disruption | undefined {
-  const [first, ...later] = series.disruptions.filter(
+function outageDuring(series: ProbeSeries, { fromMs, toMs }: Span): Outage | undefined {
+  const [first, ...later] = series.outages.filter(
     ({ startMs, lastFailedMs }) => startMs <= toMs && lastFailedMs >= fromMs,
   );
   const last = later.at(-1);
   if (!first || !last) return first;
-  const whole = disruptionBetween(series.samples, first.startMs, last.lastFailedMs);
+  const whole = outageBetween(series.samples, first.startMs, last.lastFailedMs);
   return whole && last.endMs === undefined ? withoutEnd(whole) : whole;
 }
 

@@ -57,9 +57,9 @@ export function clientLossLines({ impact = [] }: ScenarioResult): string[] {
 }
 
 /** Returns a text such as "51 of 117 requests failed within 11.6 s (44 %)", or undefined if nearly all requests failed. */
-export function describePartialOutage(disruption: OutageResult): string | undefined {
-  const { failures, samples, lowerMs } = disruption;
-  const share = partialFailureShare(disruption);
+export function describePartialOutage(outage: OutageResult): string | undefined {
+  const { failures, samples, lowerMs } = outage;
+  const share = partialFailureShare(outage);
   return share === undefined
     ? undefined
     : `${failures} of ${samples} requests failed within ${formatRoundedTime(lowerMs)} (${Math.round(100 * share)} %)`;

@@ -11,7 +11,7 @@ import { describePartialOutage } from './digest.ts';
 
 /** Returns the main events of the scenario, in order of time. */
 export function scenarioTimelineEntries(record: ScenarioRecord, result: ScenarioResult): TimelineEntry[] {
-  const disruptions = result.outages;
+  const outages = result.outages;
   const shown = result.probes.filter(({ capability }) =>
     result.changes ? capability !== 'control' : capability === 'api' || capability === 'own',
   );
@@ -28,9 +28,7 @@ export function scenarioTimelineEntries(record: ScenarioRecord, result: Scenario
       },
       { atMs: command.toMs ?? recordEndMs(record), text: describeCommandEnd(command) },
     ]),
-    ...disruptions
-      .filter(({ probe }) => shown.some(({ name }) => name === probe))
-      .flatMap(outageTimelineEntries),
+    ...outages.filter(({ probe }) => shown.some(({ name }) => name === probe)).flatMap(outageTimelineEntries),
     ...result.vip.moves.map(vipMoveTimelineEntry),
     ...nodeReadinessEntries(record),
     ...(result.changes ?? []).map((change) => ({
@@ -73,13 +71,13 @@ export function isForGood(kind: string): boolean {
   return kind === 'destroy-host' || kind === 'etcd-data-lost';
 }
 
-function outageTimelineEntries(disruption: OutageResult): TimelineEntry[] {
-  const { probe, startMs, endMs, status, failureKind, reason, cause } = disruption;
+function outageTimelineEntries(outage: OutageResult): TimelineEntry[] {
+  const { probe, startMs, endMs, status, failureKind, reason, cause } = outage;
   // For these, the kind of failure alone does not help the reader.
   const isVague = failureKind === 'tls' || failureKind === 'other';
   const why =
     status !== undefined ? reason : isVague && reason !== undefined ? truncateMiddle(reason, 120) : cause;
-  const detail = describePartialOutage(disruption) ?? why;
+  const detail = describePartialOutage(outage) ?? why;
   const fails = { atMs: startMs, text: `${probe} fails${detail === undefined ? '' : `: ${detail}`}` };
   return endMs === undefined ? [fails] : [fails, { atMs: endMs, text: `${probe} recovers` }];
 }

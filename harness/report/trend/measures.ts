@@ -195,7 +195,7 @@ export function toTrendRun({
 
 /**
  * Whether the probe's requests fail at random, as with two VIP holders or an impaired host. Chance then decides which failures form one
- * disruption, so only their sum can be compared.
+ * outage, so only their sum can be compared.
  */
 function failsIntermittently(
   { promises = [], expectations = [], probes }: ScenarioResult,

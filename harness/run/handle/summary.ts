@@ -56,10 +56,10 @@ function violationLines(result: ScenarioResult): readonly string[] {
 /** Returns a text such as "orders: down for 7.1–7.3 s (Command timed out)". */
 function outageLine(
   { client, probe, outage, discarded, reason: doubt }: ClientImpact,
-  { outages: disruptions }: ScenarioResult,
+  { outages }: ScenarioResult,
 ): string {
   if (!outage) return `${client}: ${discarded ? `not checked, because ${doubt}` : 'no outage'}`;
-  const { reason } = disruptions.find((one) => one.probe === probe && one.startMs === outage.startMs) ?? {};
+  const { reason } = outages.find((one) => one.probe === probe && one.startMs === outage.startMs) ?? {};
   const how = outage.failedShare === undefined ? 'down' : `${Math.round(100 * outage.failedShare)} % failed`;
   return `${client}: ${how} for ${formatRoundedTimeRange(outage.lowerMs, outage.upperMs)}${reason ? ` (${reason})` : ''}`;
 }

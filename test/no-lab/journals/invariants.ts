@@ -62,11 +62,11 @@ export function expectTrueFigures(record: ScenarioRecord, result: ScenarioResult
   };
   const isOfFailures = ({ probe }: { readonly probe: string }): boolean =>
     series.get(probe)?.definition.slowMs === undefined;
-  const streaks = [...series.values()].flatMap(({ definition: { name: probe }, outages }) =>
-    outages.map((one) => ({ ...one, probe })),
+  const allStreaks = [...series.values()].flatMap(({ definition: { name: probe }, streaks }) =>
+    streaks.map((one) => ({ ...one, probe })),
   );
   const wrong = [
-    ...streaks
+    ...allStreaks
       .filter(isOfFailures)
       .filter(({ probe, startMs, endMs, lowerMs, upperMs = Infinity, failures }) => {
         const [failedMs, failed] = seen(probe, startMs, endMs);

@@ -99,11 +99,11 @@ function failingSamples(
     eventsOfType(record.events, 'fault.injected')[0]?.toMs ?? baselineEndMs(record) ?? record.started.atMs;
   return probeSeriesOf(record)
     .filter(({ definition }) => capabilities.includes(definition.capability))
-    .flatMap(({ samples, outages }) => {
+    .flatMap(({ samples, streaks }) => {
       const fromMs =
         typeof from === 'number'
           ? faultMs + from * (recordEndMs(record) - faultMs)
-          : Math.max(faultMs, longestOutageOf(outages)?.endMs ?? 0);
+          : Math.max(faultMs, longestOutageOf(streaks)?.endMs ?? 0);
       return samples
         .filter(({ atMs }) => atMs >= fromMs && atMs < fromMs + forMs)
         .filter(({ ok }, index) => ok && index % period < burst);

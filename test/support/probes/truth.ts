@@ -6,9 +6,9 @@
 // even before others that fail.
 import {
   sortedByTime,
-  type Outage,
+  type Streak,
   consecutiveFailureRuns,
-  mergeOutages,
+  mergeStreaks,
 } from '../../../harness/judge/timelines/series.ts';
 import type { ProberNoise, Sample } from '../../../harness/record/events.ts';
 import type { OutageKind } from './reference-server-lines.ts';
@@ -54,7 +54,7 @@ export type Stalls = Pick<ProberNoise, 'atMs' | 'windowMs' | 'eventLoopStallMsMa
 /** A real outage that was reported. */
 export interface SeenOutage {
   readonly truth: TrueOutage;
-  readonly reported: Outage;
+  readonly reported: Streak;
   /** Whether the real length is within the reported bounds. */
   readonly isInsideStrictly: boolean;
   /** Whether real start, end and length are within the reported bounds, widened by the transit times. */
@@ -75,7 +75,7 @@ export interface TruthJudgement {
   readonly seen: readonly SeenOutage[];
   readonly missed: readonly TrueOutage[];
   /** Reported without a real outage, or more than once for the same one. */
-  readonly invented: readonly Outage[];
+  readonly invented: readonly Streak[];
 }
 
 /** Must be less than half of the shortest pause between two outages. */
@@ -126,14 +126,14 @@ function sampleAt(ordered: readonly WatchedSample[], atMs: number | undefined): 
   return ordered.find((one) => one.atMs === atMs);
 }
 
-function isAbout({ startMs, lastFailedMs }: Outage, { begin }: TrueOutage, latestEndMs: number): boolean {
+function isAbout({ startMs, lastFailedMs }: Streak, { begin }: TrueOutage, latestEndMs: number): boolean {
   return lastFailedMs >= begin.fromMs - MATCH_SLACK_MS && startMs <= latestEndMs + MATCH_SLACK_MS;
 }
 
 interface Comparison {
   readonly truth: TrueOutage;
   readonly latestEndMs: number;
-  readonly reported: Outage;
+  readonly reported: Streak;
   readonly ordered: readonly WatchedSample[];
   readonly options: TruthOptions;
 }
@@ -210,10 +210,10 @@ function latenessMs(
 }
 
 /** Joins the runs of failures that are less than `gapMs` apart. */
-function mergedFailures(samples: readonly WatchedSample[], gapMs: number): Outage[] {
-  return consecutiveFailureRuns(samples).reduce<Outage[]>((all, next) => {
+function mergedFailures(samples: readonly WatchedSample[], gapMs: number): Streak[] {
+  return consecutiveFailureRuns(samples).reduce<Streak[]>((all, next) => {
     const last = all.at(-1);
     const isNear = last?.endMs !== undefined && next.startMs - last.endMs < gapMs;
-    return isNear ? all.with(-1, mergeOutages(last, next)) : [...all, next];
+    return isNear ? all.with(-1, mergeStreaks(last, next)) : [...all, next];
   }, []);
 }

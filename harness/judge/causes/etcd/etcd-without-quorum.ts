@@ -6,7 +6,7 @@ import { pluralize, formatDuration } from '../../../util/text.ts';
 import { recordedQuorum } from '../../expectations/recorded-cluster.ts';
 import { maxEtcdElectionMs } from '../../../model/timers.ts';
 import { type InjectedFault, injectedFaults, probeSeriesOf } from '../../scenario-view.ts';
-import type { Outage } from '../../timelines/series.ts';
+import type { Streak } from '../../timelines/series.ts';
 import { API_DEPENDENT_SUBJECTS, type Cause, faultsDuring, hasCheckFailed, injectionStep } from '../cause.ts';
 
 export const etcdWithoutQuorum: Cause = {
@@ -49,7 +49,7 @@ interface LostQuorum {
 interface QuorumLossOutage extends LostQuorum {
   readonly fault: InjectedFault;
   /** The longest outage of writes during the fault. */
-  readonly outage: Outage;
+  readonly outage: Streak;
 }
 
 /**
@@ -71,7 +71,7 @@ function quorumLossOutages(record: ScenarioRecord, fault: InjectedFault): Quorum
   const healedMs = fault.healed?.atMs ?? Infinity;
   const [outage] = probeSeriesOf(record)
     .filter(({ definition }) => definition.capability === 'api-write')
-    .flatMap(({ outages }) => outages)
+    .flatMap(({ streaks }) => streaks)
     .filter(({ startMs, lastFailedMs }) => startMs <= healedMs && lastFailedMs >= fromMs)
     .toSorted((one, other) => other.lowerMs - one.lowerMs);
   return outage ? [{ ...quorum, fault, outage }] : [];

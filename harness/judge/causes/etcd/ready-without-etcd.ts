@@ -74,7 +74,7 @@ function findMisleadingReadiness(
       );
       if (host === undefined || !ready || !noticed || !needsEtcd(host)) return [];
       const healedMs = fault.healingMs ?? Infinity;
-      const outage = other.outages.find(({ startMs, endMs = Infinity }) => {
+      const outage = other.streaks.find(({ startMs, endMs = Infinity }) => {
         return startMs <= noticed.atMs && noticed.atMs < endMs;
       });
       const untilMs = Math.min(outage?.endMs ?? Infinity, healedMs);

@@ -74,8 +74,8 @@ function proveLostServerInUse(toMs: number, record: ScenarioRecord, fault: Injec
   const last = failed.at(-1);
   if (!last || failed.length < MIN_FAILED_REQUEST_SHARE * late.length || failed.length === late.length)
     return [];
-  const down = probeSeriesOf(record).flatMap(({ definition: { capability, host = '' }, disruptions }) => {
-    const own = capability === 'apiserver' ? disruptions : [];
+  const down = probeSeriesOf(record).flatMap(({ definition: { capability, host = '' }, outages }) => {
+    const own = capability === 'apiserver' ? outages : [];
     return own
       .filter(({ startMs, lastFailedMs }) => startMs < toMs && lastFailedMs >= lateMs)
       .map(({ startMs, endMs = Infinity }) => ({ host, startMs, endMs }));

@@ -43,10 +43,10 @@ export const balancerUsesUnreadyApiserver: Cause = {
 function earlyUses(record: ScenarioRecord): Omit<CauseProof, 'remedy'>[] {
   const direct = probeSeriesOf(record).filter(({ definition }) => definition.capability === 'apiserver');
   return injectedFaults(record).flatMap((fault) =>
-    direct.flatMap(({ definition: { host = '' }, outages }) => {
+    direct.flatMap(({ definition: { host = '' }, streaks }) => {
       const { healingMs } = fault;
       if (healingMs === undefined || !targetsHost(fault, host)) return [];
-      const readyMs = outages.find(
+      const readyMs = streaks.find(
         ({ startMs, endMs = 0 }) => startMs < healingMs && endMs > healingMs,
       )?.endMs;
       if (readyMs === undefined) return [];

@@ -2,7 +2,7 @@
 import { applicationWorkloads } from '../../../judge/application.ts';
 import { judgedPromises } from '../../../judge/promises/judged.ts';
 import { eventsOfType, type ProbeSeries } from '../../../judge/scenario-view.ts';
-import { longestOutageOf, type Outage } from '../../../judge/timelines/series.ts';
+import { longestOutageOf, type Streak } from '../../../judge/timelines/series.ts';
 import { vipTimelineOf } from '../../../judge/timelines/vip-view.ts';
 import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../../../judge/violations/violations.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../../record/events.ts';
@@ -33,7 +33,7 @@ export function overviewLanes(record: ScenarioRecord, axis: TimeAxis, details: D
   const lane = (name: string, isIncluded: (probe: ProbeDefinition) => boolean): ChartLane => {
     const own = probes.filter(({ definition }) => isIncluded(definition));
     const spans = combineProbeSpans(own.flatMap((probe) => markSpansOfLostNode(probe, record, axis)));
-    const outages = own.length === 1 ? own.flatMap((probe) => probe.outages) : [];
+    const outages = own.length === 1 ? own.flatMap((probe) => probe.streaks) : [];
     return { name, spans: spans.map((one) => withOutageLabel(one, outages, axis)) };
   };
   const api = lane('API', API_CLIENT_SERIES_FILTERS.api);
@@ -93,7 +93,7 @@ function markSpansOfLostNode(
 /** Labels a span. The duration of an outage is taken from its samples, because the spans of a long series are too coarse. */
 function withOutageLabel(
   [fromMs, toMs, kind]: UnlabelledSpan,
-  outages: readonly Outage[],
+  outages: readonly Streak[],
   { originMs }: TimeAxis,
 ): LaneSpan {
   if (kind === 'good') return [fromMs, toMs, kind, 'ok'];
