@@ -32,6 +32,15 @@ const oneWay = Object.entries(mayImport).map(([folder, allowed]) => ({
   to: { path: '^(harness|test|bench)/', pathNot: `^harness/(${[folder, ...allowed].join('|')})/` },
 }));
 
+// Inside judge/, each folder imports only those before it.
+const JUDGE_LAYERS = ['result', 'timeline', 'promise', 'verdict', 'account', 'assembly'];
+const judgeLayers = JUDGE_LAYERS.map((layer, index) => ({
+  name: `imports-of-judge-${layer}`,
+  severity: 'error',
+  from: { path: `^harness/judge/${layer}/`, pathNot: '\\.test\\.ts$' },
+  to: { path: '^harness/judge/', pathNot: `^harness/judge/(${JUDGE_LAYERS.slice(0, index + 1).join('|')})/` },
+}));
+
 // What judges and renders must give the same answer for the same record, whenever and wherever it runs.
 const pure = [...JUDGING, 'report/reporters'].map((folder) => ({
   name: `${folder.replace('/', '-')}-is-pure`,
@@ -45,6 +54,7 @@ const ours = '^(harness|scenarios)/';
 module.exports = {
   forbidden: [
     ...oneWay,
+    ...judgeLayers,
     ...pure,
     {
       // Everything else uses the library under the command (harness/run).
@@ -67,7 +77,7 @@ module.exports = {
         path: '^harness/report/',
         pathNot: '\\.test\\.ts$|/(chart/|story\\.ts|unexplained-failure\\.ts)',
       },
-      to: { path: '^harness/judge/(scenario-view|limits|expectations/|promises/(?!schema))' },
+      to: { path: '^harness/judge/(timeline/(scenario-view|phases)|promise/)' },
     },
     { name: 'no-cycles', severity: 'error', from: { path: ours }, to: { circular: true } },
     { name: 'no-missing-modules', severity: 'error', from: { path: ours }, to: { couldNotResolve: true } },

@@ -57,7 +57,7 @@ const WITH_PROGRAMS = [
 const ON_JOURNALS = [
   'test/no-lab/journals/**/*.test.ts',
   'test/fixtures/runs/cases/*.test.ts',
-  'harness/judge/results/judge.test.ts',
+  'harness/judge/assembly/judge.test.ts',
   'harness/report/reporters/totals.test.ts',
 ];
 

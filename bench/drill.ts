@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runResultSchema } from '../harness/judge/result.ts';
+import { runResultSchema } from '../harness/judge/result/result.ts';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
 import { keepLab } from '../test/support/kept-lab.ts';

@@ -1,5 +1,5 @@
 // Compares reported outages with real ones of known length, with a short interval and several series at once.
-import { sortedByTime } from '../harness/judge/timelines/series.ts';
+import { sortedByTime } from '../harness/judge/timeline/streaks.ts';
 import { ALWAYS_MERGED_PAUSE_MS } from '../harness/record/failure-groups.ts';
 import type { OutageKind, Protocol } from '../test/support/probes/reference-server-lines.ts';
 import type { ReferenceScript } from '../test/support/probes/reference-server-program.ts';

@@ -1,6 +1,6 @@
 // Formats the measurements as tables for a terminal.
 
-import type { Streak } from '../harness/judge/timelines/series.ts';
+import type { Streak } from '../harness/judge/timeline/streaks.ts';
 import type { SeenOutage } from '../test/support/probes/truth.ts';
 import { type Crowd, PODS } from './prober-crowd.ts';
 import { type Demand, isNarrow, NEVER_MISSED_MS, percent } from './prober-demands.ts';

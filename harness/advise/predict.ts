@@ -3,7 +3,7 @@ import { EVERY_SCENARIO } from '../../scenarios/suites.ts';
 import { readControlPlaneState } from '../cluster/snapshot/state.ts';
 import { parseKeepalivedConf } from '../config/keepalived/keepalived-conf.ts';
 import { userVrrpInstances } from '../config/lab-files/plan.ts';
-import { COMPARED_CAPABILITIES } from '../judge/results/design-change.ts';
+import { COMPARED_CAPABILITIES } from '../judge/assembly/design-change.ts';
 import { plannedKeepalivedConfs } from '../lab/build/keepalived.ts';
 import { DEFAULT_PROFILE } from '../lab/images/profiles/index.ts';
 import type { Description } from '../domain/description.ts';

@@ -1,6 +1,6 @@
 // Tries a design change by performing the same run twice: on a new lab without the change, then on a new lab with the change.
 import { loadTopology } from '../config/read-topology.ts';
-import { outageRanges } from '../judge/results/design-change.ts';
+import { outageRanges } from '../judge/assembly/design-change.ts';
 import { V145_PROFILE } from '../lab/v1.4.5/plan/index.ts';
 import { formatKeyPath, findTopologyProblems } from '../domain/topology/rules.ts';
 import {

@@ -1,6 +1,6 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
-import { countsTowardsVerdict, exitCodeOf } from '../judge/result.ts';
+import { countsTowardsVerdict, exitCodeOf } from '../judge/result/result.ts';
 import type { RunReport } from '../report/report.ts';
 import { overviewLines } from '../report/reporters/overview/text.ts';
 import { getReportSections } from '../report/reporters/sections/run.ts';

@@ -1,9 +1,9 @@
 // Folded journals of long watches: small, and with the same results as whole ones.
 import { expect, test } from 'vitest';
 import { sampleAt } from '../../test/fixtures/runs/sample-at.ts';
-import { summarizeSamples } from '../judge/results/probe-results.ts';
-import { countOpenShiftDisruptions } from '../judge/timelines/per-second.ts';
-import { availabilityBounds, sortedByTime, streaksOf } from '../judge/timelines/series.ts';
+import { summarizeSamples } from '../judge/assembly/probe-results.ts';
+import { countOpenShiftDisruptions } from '../judge/timeline/per-second.ts';
+import { availabilityBounds, sortedByTime, streaksOf } from '../judge/timeline/streaks.ts';
 import type { JournalEvent, ProbeDefinition, Sample } from './events.ts';
 import { FoldingJournal, representedSampleCount } from './folding.ts';
 

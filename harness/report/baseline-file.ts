@@ -5,8 +5,8 @@ import { z } from 'zod';
 import { LocatedYaml, valueAtPath } from '../config/located-yaml.ts';
 import { findSettingsFile } from '../config/project.ts';
 import { readUserFile } from '../config/user-file.ts';
-import { DATA_CHECK_NAMES } from '../judge/checks/index.ts';
-import type { RunResultFile } from '../judge/result.ts';
+import { DATA_CHECK_NAMES } from '../judge/verdict/checks/index.ts';
+import type { RunResultFile } from '../judge/result/result.ts';
 import { UsageError } from '../util/errors.ts';
 import type { AcceptedBaseline } from './trend/regressions.ts';
 

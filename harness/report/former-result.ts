@@ -3,7 +3,7 @@
 import { constants, copyFileSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import type { RunResultFile } from '../judge/result.ts';
+import type { RunResultFile } from '../judge/result/result.ts';
 import { asError, EnvironmentError } from '../util/errors.ts';
 
 const VERDICT_FIELDS = { verdict: z.string(), cleanliness: z.string().optional() };

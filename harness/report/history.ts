@@ -1,7 +1,7 @@
 // Reads the results of all runs in a reports folder.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type RunResultFile, runResultSchema } from '../judge/result.ts';
+import { type RunResultFile, runResultSchema } from '../judge/result/result.ts';
 import { upgradeStoredResult } from '../record/upgrade.ts';
 import { asError, UsageError } from '../util/errors.ts';
 

@@ -1,7 +1,7 @@
 // Combines the reports of all shards into the report of the whole run.
-import { summarizeRunOutcome } from '../judge/results/judge.ts';
-import type { RunResultFile } from '../judge/result.ts';
-import { slowestOfEachSetting } from '../judge/user-files/slow-settings.ts';
+import { summarizeRunOutcome } from '../judge/assembly/judge.ts';
+import type { RunResultFile } from '../judge/result/result.ts';
+import { slowestOfEachSetting } from '../judge/verdict/user-files/slow-settings.ts';
 import type { RunReport, ScenarioReport } from './report.ts';
 
 /**

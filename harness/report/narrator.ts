@@ -1,7 +1,7 @@
 // Turns the journal of a running scenario into progress lines for the terminal and the live page.
-import { describeCommandEnd } from '../judge/drill/view.ts';
-import { isMaintenanceStep } from '../judge/impact/labels.ts';
-import { UNMEASURED_REASON_TEXTS } from '../judge/timelines/unmeasured.ts';
+import { describeCommandEnd } from '../judge/timeline/drill-view.ts';
+import { isMaintenanceStep } from '../judge/timeline/fault-labels.ts';
+import { UNMEASURED_REASON_TEXTS } from '../judge/timeline/unmeasured.ts';
 import { ClusterChangeDetector } from '../record/cluster-changes.ts';
 import type { DrillCommandStarted } from '../record/drill-events.ts';
 import type { JournalEvent } from '../record/events.ts';

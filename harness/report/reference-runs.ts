@@ -3,10 +3,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { failureResultsSchema } from '../judge/impact/schema.ts';
-import { timerResultSchema } from '../judge/run-timers.ts';
-import { fileDigestsSchema } from '../judge/user-files/schema.ts';
-import { VERDICTS } from '../judge/verdict.ts';
+import { failureResultsSchema } from '../judge/result/impact.ts';
+import { timerResultSchema } from '../judge/result/run-timers.ts';
+import { fileDigestsSchema } from '../judge/result/user-files.ts';
+import { VERDICTS } from '../judge/result/verdict.ts';
 import { UsageError } from '../util/errors.ts';
 import { replaceFile } from '../util/files.ts';
 import { groupBy } from '../util/grouped.ts';

@@ -1,7 +1,7 @@
 // Defines reporters and their input: the judged run, and what reports show of each scenario. The size of this input does not grow with the
 // number of samples.
 import type { Description } from '../domain/description.ts';
-import type { RunResultFile, ScenarioResult } from '../judge/result.ts';
+import type { RunResultFile, ScenarioResult } from '../judge/result/result.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
 import type { LogBlock } from './reporters/sections/blocks.ts';

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
-import { createSettingsReplacer, type LaterSettings } from '../judge/later-settings.ts';
-import { judgeScenario, buildRunResult } from '../judge/results/judge.ts';
+import { createSettingsReplacer, type LaterSettings } from '../judge/verdict/later-settings.ts';
+import { judgeScenario, buildRunResult } from '../judge/assembly/judge.ts';
 import type { JournalEvent, ScenarioRecord, ScenarioStarted } from '../record/events.ts';
 import { JournalReader, requireRunStarted } from '../record/journal.ts';
 import type { RunFolder } from '../record/run-folder.ts';

@@ -1,6 +1,6 @@
 // The steps that `run`, `watch` and `inject` share: record, act, heal and judge. The commands differ only in their action.
 import type { Testbed } from '../hosts/provider.ts';
-import type { RunResultFile } from '../judge/result.ts';
+import type { RunResultFile } from '../judge/result/result.ts';
 import {
   type CleanupFailed,
   JOURNAL_VERSION,

@@ -1,7 +1,7 @@
 // Finishes one attempt of a scenario, and decides whether the run retries it, continues or stops.
 import type { Testbed } from '../hosts/provider.ts';
-import type { ScenarioResult } from '../judge/result.ts';
-import { isUndecided, type Verdict } from '../judge/verdict.ts';
+import type { ScenarioResult } from '../judge/result/result.ts';
+import { isUndecided, type Verdict } from '../judge/result/verdict.ts';
 import type { JournalEvent } from '../record/events.ts';
 import { readEvents } from '../record/journal.ts';
 import { asError } from '../util/errors.ts';

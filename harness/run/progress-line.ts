@@ -1,5 +1,5 @@
 // The progress line that a run prints after each scenario, with the verdict, what it cost and the remaining time.
-import type { ScenarioResult } from '../judge/result.ts';
+import type { ScenarioResult } from '../judge/result/result.ts';
 import { verdictText } from '../report/reporters/digest.ts';
 import { describeWorstNews } from '../report/reporters/overview/text.ts';
 import { estimatedScenarioSeconds } from './shards/shards.ts';

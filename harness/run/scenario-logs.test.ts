@@ -4,7 +4,7 @@ import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../test/fixtures/runs/record-of.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
-import { judgeScenario } from '../judge/results/judge.ts';
+import { judgeScenario } from '../judge/assembly/judge.ts';
 import { localClockId } from '../measure/clock/clock-reader.ts';
 import { clockOriginNow, createRunClock } from '../util/clock.ts';
 import { collectScenarioLogs } from './scenario-logs.ts';

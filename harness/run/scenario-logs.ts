@@ -3,8 +3,12 @@ import { readApplicationLogs } from '../cluster/state/application-logs.ts';
 import { type MissingLog, type ProgramLogs, readProgramLogs } from '../cluster/state/program-logs.ts';
 import type { Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { linesClosestToKeyEvents, collapseRepeatedLines, isRelevantLogLine } from '../judge/log-lines.ts';
-import type { ScenarioResult } from '../judge/result.ts';
+import {
+  linesClosestToKeyEvents,
+  collapseRepeatedLines,
+  isRelevantLogLine,
+} from '../judge/result/log-lines.ts';
+import type { ScenarioResult } from '../judge/result/result.ts';
 import { type HostClock, MeasuredClocks } from '../measure/clock/host-clocks.ts';
 import type { ApplicationLogLine } from '../record/application.ts';
 import type { IncompleteLog, LogLine, LogsCollected } from '../record/events.ts';

@@ -3,7 +3,7 @@ import { awaitsLayout, awaitsProvision } from '../domain/topology/provision.ts';
 import type { PublicCluster } from '../cluster/cluster.ts';
 import { faultByName } from '../faults/index.ts';
 import type { Testbed } from '../hosts/provider.ts';
-import { resolveChecks } from '../judge/checks/index.ts';
+import { resolveChecks } from '../judge/verdict/checks/index.ts';
 import { type ClusterRequirement, hasOwnDesign, missingRequirement } from '../domain/facts.ts';
 import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type ClusterState, valueIfRead, type SnapshotSection } from '../domain/snapshot.ts';

@@ -9,7 +9,7 @@ import {
   parseLimit,
   requireMeasuredSubjects,
   WATCH_CHECKS,
-} from '../judge/limits.ts';
+} from '../judge/promise/limits.ts';
 import { connectWithKubeconfig } from '../kube/login/access.ts';
 import { SleepAwareClock } from '../measure/clock/sleep-aware-clock.ts';
 import { scaleSeriesToPace, describeProbeLoad } from '../measure/probes/baseline.ts';

@@ -1,7 +1,7 @@
 // The definition of a scenario, and the operations available to its body.
 import type { PublicCluster } from '../cluster/cluster.ts';
 import type { ClusterRequirement } from '../domain/facts.ts';
-import type { CheckName } from '../judge/checks/index.ts';
+import type { CheckName } from '../judge/verdict/checks/index.ts';
 import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import type { ProbeSelection } from '../measure/probes/probe.ts';
 import type { Logapi } from '../measure/workload/logapi.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { recordedWithLimit } from '../../test/fixtures/runs/recorded/read.ts';
-import { injectedFaults } from '../judge/scenario-view.ts';
+import { injectedFaults } from '../judge/timeline/scenario-view.ts';
 import type { JournalEvent } from '../record/events.ts';
 import type { RunClock } from '../util/clock.ts';
 import { scenario } from './definition.ts';

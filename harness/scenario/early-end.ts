@@ -1,8 +1,8 @@
 // Asks the judge how long to wait for an outage: until it has ended, or its verdict is certain.
 import type { Description } from '../domain/description.ts';
-import { findCertainFailure, hasUndecidedOutage } from '../judge/certain-failure.ts';
-import { MAX_RETURN_MS } from '../judge/checks/outages-ended.ts';
-import { parseLimit } from '../judge/limits.ts';
+import { findCertainFailure, hasUndecidedOutage } from '../judge/assembly/certain-failure.ts';
+import { MAX_RETURN_MS } from '../judge/verdict/checks/outages-ended.ts';
+import { parseLimit } from '../judge/promise/limits.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import { fileSizeBytes, JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';

@@ -2,8 +2,8 @@
 // verdict is computed later from the journal.
 import { Cluster, asPublicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
-import { resolveChecks } from '../judge/checks/index.ts';
-import { describeLeftovers } from '../judge/results/cleanliness.ts';
+import { resolveChecks } from '../judge/verdict/checks/index.ts';
+import { describeLeftovers } from '../judge/assembly/cleanliness.ts';
 import type { Description } from '../domain/description.ts';
 import { missingRequirement } from '../domain/facts.ts';
 import type { UnreadyApplication } from '../record/application.ts';

@@ -2,8 +2,8 @@
 import type { Description } from '../domain/description.ts';
 import { vipHolderLease } from '../domain/facts.ts';
 import type { SnapshotWithDesign } from '../domain/snapshot.ts';
-import { parseLimit } from '../judge/limits.ts';
-import { probeDetectionMs } from '../judge/scenario-view.ts';
+import { parseLimit } from '../judge/promise/limits.ts';
+import { probeDetectionMs } from '../judge/timeline/scenario-view.ts';
 import { impact } from '../model/impact.ts';
 import { leaseTakeoverMs } from '../model/lease-election.ts';
 import { maxEtcdElectionMs, schedulingRecoveryMs } from '../model/timers.ts';

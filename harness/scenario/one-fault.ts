@@ -1,6 +1,6 @@
 // The scenarios with a single fault that `holdfast inject` and `during` of the library run.
 import type { Fault, FaultParams } from '../faults/fault.ts';
-import type { CheckName } from '../judge/checks/index.ts';
+import type { CheckName } from '../judge/verdict/checks/index.ts';
 import { type DeclaredFault, type DeclaredFaults, describeFault } from './declared-faults.ts';
 import { scenario, type ScenarioDefinition, type Stage } from './definition.ts';
 import { faultHeadline } from './safety/preview.ts';

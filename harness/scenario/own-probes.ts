@@ -2,9 +2,9 @@
 import { listTerminatingPods } from '../cluster/state/application.ts';
 import { type Description, hostsWithRole } from '../domain/description.ts';
 import { nodeGraceMs } from '../domain/facts.ts';
-import { type AwaitedProbes, awaitedProbes } from '../judge/awaited-probes.ts';
-import { describeFailuresBeforeFault } from '../judge/own-probes.ts';
-import { eventsOfType, injectedFaults } from '../judge/scenario-view.ts';
+import { type AwaitedProbes, awaitedProbes } from '../judge/verdict/awaited-probes.ts';
+import { describeFailuresBeforeFault } from '../judge/promise/own-probes.ts';
+import { eventsOfType, injectedFaults } from '../judge/timeline/scenario-view.ts';
 import type { KubeApi } from '../kube/client.ts';
 import { type ClusterDamage, damageFromFaults } from '../model/damage.ts';
 import { NODE_MONITOR_PERIOD_MS } from '../model/timers.ts';

@@ -5,7 +5,7 @@ import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { runOf } from '../../test/fixtures/runs/record-of.ts';
 import { fakeLab } from '../../test/support/hosts/fake-lab.ts';
-import { judgeRun } from '../judge/results/judge.ts';
+import { judgeRun } from '../judge/assembly/judge.ts';
 import { ClusterRecorder } from '../measure/recorder/cluster-recorder.ts';
 import type { Description } from '../domain/description.ts';
 import type { ClusterRequirement } from '../domain/facts.ts';

@@ -1,17 +1,17 @@
 // What a scenario on a healthy cluster must show. Safety is never excused; an inconclusive verdict is, if the machine was busy.
 import { type AcceptedWeakness, replaceUserWeaknesses } from '../../harness/domain/weakness.ts';
-import { overloadPeriods } from '../../harness/judge/measurement/machine.ts';
+import { overloadPeriods } from '../../harness/judge/timeline/measurement/machine.ts';
 import {
   samplerNoiseProblems,
   slowOrFailedControlSamples,
-} from '../../harness/judge/measurement/noise-problems.ts';
-import { type RecordedSampler, samplersOf } from '../../harness/judge/measurement/samplers.ts';
-import type { ScenarioResult } from '../../harness/judge/result.ts';
-import { judgeScenario } from '../../harness/judge/results/judge.ts';
-import { recordEndMs } from '../../harness/judge/scenario-view.ts';
-import { spansOverlap } from '../../harness/judge/timelines/span.ts';
-import { isUndecided } from '../../harness/judge/verdict.ts';
-import { isAccepted } from '../../harness/judge/violations/violations.ts';
+} from '../../harness/judge/timeline/measurement/noise-problems.ts';
+import { type RecordedSampler, samplersOf } from '../../harness/judge/timeline/measurement/samplers.ts';
+import type { ScenarioResult } from '../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../harness/judge/assembly/judge.ts';
+import { recordEndMs } from '../../harness/judge/timeline/scenario-view.ts';
+import { spansOverlap } from '../../harness/judge/timeline/span.ts';
+import { isUndecided } from '../../harness/judge/result/verdict.ts';
+import { isAccepted } from '../../harness/judge/verdict/violations/violations.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
 import { readRun } from '../../harness/record/journal.ts';
 

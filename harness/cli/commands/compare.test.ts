@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { RunResultFile } from '../../judge/result.ts';
+import type { RunResultFile } from '../../judge/result/result.ts';
 import { compareRuns, renderComparisonMarkdown, renderComparisonText } from './compare.ts';
 
 const { result } = reportOf(goodRun());

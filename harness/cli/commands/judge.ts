@@ -1,9 +1,9 @@
 // holdfast judge: judges a recorded run again with the current checks, and lists the differences.
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { exitCodeOf, type RunResultFile } from '../../judge/result.ts';
+import { exitCodeOf, type RunResultFile } from '../../judge/result/result.ts';
 import { findSettingsFile } from '../../config/project.ts';
-import type { LaterSettings } from '../../judge/later-settings.ts';
+import type { LaterSettings } from '../../judge/verdict/later-settings.ts';
 import { readRunStartedEvent } from '../../report/earlier-runs.ts';
 import { backUpResultIfVerdictChanged, numberedScenarioName } from '../../report/former-result.ts';
 import { readResult } from '../../report/history.ts';

@@ -1,7 +1,7 @@
 // holdfast merge-reports: merges the shards of a run into one report.
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { exitCodeOf } from '../../judge/result.ts';
+import { exitCodeOf } from '../../judge/result/result.ts';
 import { readRunStartedEvent } from '../../report/earlier-runs.ts';
 import { verdictChangesSinceShard } from '../../report/former-result.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
-import type { RunResultFile } from '../../judge/result.ts';
+import type { RunResultFile } from '../../judge/result/result.ts';
 import { verdictChangesSinceShard } from '../../report/former-result.ts';
 import { explainError } from '../../util/errors.ts';
 import { defineCommand as defineJudge } from './judge.ts';

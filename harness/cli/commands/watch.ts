@@ -1,6 +1,6 @@
 // holdfast watch: measures what the clients of a cluster see while the user or another tool changes the cluster.
 import type { Command } from 'commander';
-import { exitCodeOf } from '../../judge/result.ts';
+import { exitCodeOf } from '../../judge/result/result.ts';
 import { kubeconfigOfLab } from '../../run/labs/named-lab.ts';
 import { WATCH_OPTIONS } from '../../run/options/options.ts';
 import { loadSettings } from '../../run/options/settings-file.ts';

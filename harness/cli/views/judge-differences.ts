@@ -1,6 +1,6 @@
 // Compares two results of the same run. Durations are compared to the millisecond.
-import { CHECKS_BY_NAME } from '../../judge/checks/index.ts';
-import type { RunResultFile, ScenarioResult } from '../../judge/result.ts';
+import { CHECKS_BY_NAME } from '../../judge/verdict/checks/index.ts';
+import type { RunResultFile, ScenarioResult } from '../../judge/result/result.ts';
 import { numberedScenarioName } from '../../report/former-result.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatMsRange, formatMeasuredValue, formatMs, formatPercent } from '../../util/text.ts';

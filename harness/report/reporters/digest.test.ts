@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parseRun } from '../../../test/fixtures/runs/record-of.ts';
-import { judgeRun } from '../../judge/results/judge.ts';
+import { judgeRun } from '../../judge/assembly/judge.ts';
 import { measureVipTakeover } from './digest.ts';
 
 test('a takeover is counted from the last fault before it, with or without a limit', () => {

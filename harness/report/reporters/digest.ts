@@ -1,7 +1,7 @@
 // Short texts about a run that several reports share.
-import { costOf, worstImpact } from '../../judge/impact/failures.ts';
-import type { ClientImpact } from '../../judge/impact/schema.ts';
-import type { UnjudgedSubject } from '../../judge/promises/schema.ts';
+import { costOf, worstImpact } from '../../judge/account/failures.ts';
+import type { ClientImpact } from '../../judge/result/impact.ts';
+import type { UnjudgedSubject } from '../../judge/result/promises.ts';
 import {
   type OutageResult,
   type RunResultFile,
@@ -9,8 +9,8 @@ import {
   type ScenarioResult,
   type VipMove,
   type WritesResult,
-} from '../../judge/result.ts';
-import { partialFailureShare } from '../../judge/timelines/disruptions.ts';
+} from '../../judge/result/result.ts';
+import { partialFailureShare } from '../../judge/timeline/outages.ts';
 import { groupBy, sumByKey } from '../../util/grouped.ts';
 import { pluralize, formatRoundedTime } from '../../util/text.ts';
 import { describeOutageWithLimit } from './outage-text.ts';

@@ -1,6 +1,6 @@
 // Words the answer of a drill: three lines, which every report shows alike.
-import { describeDataLoss } from '../../judge/drill/data-loss.ts';
-import type { DrillResult } from '../../judge/drill/schema.ts';
+import { describeDataLoss } from '../../judge/verdict/drill/data-loss.ts';
+import type { DrillResult } from '../../judge/result/drill.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { plainTime } from './overview/words.ts';
 

@@ -1,12 +1,12 @@
 // Writes drill.md: one section for each drill of a run, with what an auditor needs to file it.
-import { describeCommandEnd } from '../../judge/drill/view.ts';
-import type { DrillResult } from '../../judge/drill/schema.ts';
+import { describeCommandEnd } from '../../judge/timeline/drill-view.ts';
+import type { DrillResult } from '../../judge/result/drill.ts';
 import {
   countsTowardsVerdict,
   exitCodeOf,
   type RunResultFile,
   type ScenarioResult,
-} from '../../judge/result.ts';
+} from '../../judge/result/result.ts';
 import { escapeMarkdown } from '../../util/escape.ts';
 import { capitalize, formatIsoToMinute, formatRoundedTime, markdownTable } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';

@@ -1,17 +1,17 @@
 // Renders junit.xml, with one suite for each scenario and one test case for each check. A failed check is a <failure>, and an undecided
 // check is an <error>. Accepted weaknesses and subjects that were not judged are skipped test cases. The most severe violation comes first.
-import type { ViolationWithScenario } from '../../judge/impact/trials.ts';
+import type { ViolationWithScenario } from '../../judge/account/trials.ts';
 import {
   type CheckResult,
   countsTowardsVerdict,
   type RunResultFile,
   scenarioDisplayName,
   type ScenarioResult,
-} from '../../judge/result.ts';
-import { openFindingsOf } from '../../judge/user-files/user-files.ts';
-import { isUndecided } from '../../judge/verdict.ts';
-import type { Violation } from '../../judge/violations/schema.ts';
-import { byViolationSeverity } from '../../judge/violations/violations.ts';
+} from '../../judge/result/result.ts';
+import { openFindingsOf } from '../../judge/verdict/user-files/user-files.ts';
+import { isUndecided } from '../../judge/result/verdict.ts';
+import type { Violation } from '../../judge/result/violations.ts';
+import { byViolationSeverity } from '../../judge/verdict/violations/violations.ts';
 import { joinAsSentences, formatRoundedMeasuredValue, withoutFullStop } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { describeNotJudged, scenariosNotStarted } from './digest.ts';

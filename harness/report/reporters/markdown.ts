@@ -1,6 +1,6 @@
 // Renders report.md, which summarises the run for a pull-request comment or a CI job page, and tolerance.md, which holds the tolerance
 // matrix.
-import { countsTowardsVerdict } from '../../judge/result.ts';
+import { countsTowardsVerdict } from '../../judge/result/result.ts';
 import { escapeMarkdown, toSingleLine } from '../../util/escape.ts';
 import { pluralize } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';

@@ -1,7 +1,7 @@
 // Renders the Mermaid files in diagrams/: the topology, a Gantt chart of the run, and a sequence diagram for each scenario.
 import { type Description, type HostPlan } from '../../domain/description.ts';
 import { endpointBalancerHosts, hasMovingVip } from '../../domain/endpoint.ts';
-import { type RunResultFile, scenarioDisplayName } from '../../judge/result.ts';
+import { type RunResultFile, scenarioDisplayName } from '../../judge/result/result.ts';
 import { escapeMermaid } from '../../util/escape.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';
 import { formatScenarioTime } from './digest.ts';

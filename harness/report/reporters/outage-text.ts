@@ -1,5 +1,5 @@
 // The exact figures of what a client lost, for the details of a report. The overview has plain words instead.
-import type { FailureCost } from '../../judge/impact/schema.ts';
+import type { FailureCost } from '../../judge/result/impact.ts';
 import { formatRoundedTime, formatRoundedTimeRange } from '../../util/text.ts';
 
 /** Returns a text such as "2.9–3.1 s", "until repair + 8.0 s" or "44 % failed for 11.6 s (writes)". */

@@ -1,7 +1,7 @@
 // Renders metrics.prom for the textfile collector of the node exporter, in the Prometheus text format 0.0.4.
-import { scenarioDisplayName, type ScenarioResult } from '../../judge/result.ts';
-import { longestOutageOf } from '../../judge/timelines/series.ts';
-import { VERDICTS } from '../../judge/verdict.ts';
+import { scenarioDisplayName, type ScenarioResult } from '../../judge/result/result.ts';
+import { longestOutageOf } from '../../judge/timeline/streaks.ts';
+import { VERDICTS } from '../../judge/result/verdict.ts';
 import { groupBy } from '../../util/grouped.ts';
 import type { RunReport } from '../report.ts';
 import { measureVipTakeover } from './digest.ts';

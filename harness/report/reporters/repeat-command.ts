@@ -1,6 +1,6 @@
 // Builds the command that reruns only the inconclusive and invalid scenarios.
-import { countsTowardsVerdict, type RunResultFile } from '../../judge/result.ts';
-import { isUndecided } from '../../judge/verdict.ts';
+import { countsTowardsVerdict, type RunResultFile } from '../../judge/result/result.ts';
+import { isUndecided } from '../../judge/result/verdict.ts';
 import { reproduceCommand } from './digest.ts';
 
 /** Matches one word of a shell command, including its quotes. */

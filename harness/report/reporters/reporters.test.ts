@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { BAD_RUNS, changed } from '../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { RunResultFile } from '../../judge/result.ts';
+import type { RunResultFile } from '../../judge/result/result.ts';
 import type { JournalEvent } from '../../record/events.ts';
 import type { RunReport } from '../report.ts';
 import { REPORTERS } from './index.ts';

@@ -1,8 +1,8 @@
 // Converts the events of a scenario to the lines of its timeline in a report.
-import { describeCommandEnd } from '../../judge/drill/view.ts';
-import { isMaintenanceStep } from '../../judge/impact/labels.ts';
-import type { OutageResult, ScenarioResult, VipMove } from '../../judge/result.ts';
-import { eventsOfType, recordEndMs } from '../../judge/scenario-view.ts';
+import { describeCommandEnd } from '../../judge/timeline/drill-view.ts';
+import { isMaintenanceStep } from '../../judge/timeline/fault-labels.ts';
+import type { OutageResult, ScenarioResult, VipMove } from '../../judge/result/result.ts';
+import { eventsOfType, recordEndMs } from '../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { truncateMiddle } from '../../util/text.ts';
 import type { TimelineEntry } from '../report.ts';

@@ -1,5 +1,5 @@
 // Renders the summary that is printed at the end of a run. The verdict comes last, because a terminal user reads the last lines first.
-import { unexplainedViolations } from '../../judge/violations/violations.ts';
+import { unexplainedViolations } from '../../judge/verdict/violations/violations.ts';
 import { toSingleLine, stripControlCharacters } from '../../util/escape.ts';
 import { pluralize } from '../../util/text.ts';
 import type { RunReport, ScenarioReport } from '../report.ts';

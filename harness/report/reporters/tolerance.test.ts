@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { failed, isBetween } from '../../../test/fixtures/runs/altered.ts';
 import { goodRun, HOLDER, MOMENTS, NODES, SUCCESSOR, THIRD } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf, reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { judgeScenario } from '../../judge/results/judge.ts';
+import { judgeScenario } from '../../judge/assembly/judge.ts';
 import type { JournalEvent, Sample } from '../../record/events.ts';
 import { renderToleranceMarkdown } from './markdown.ts';
 import type { StyledText } from './sections/blocks.ts';

@@ -1,6 +1,6 @@
 // Builds the rows of the tolerance matrix, which show the worst outage of each kind of client beside its limit.
-import { costOf, worstImpact } from '../../judge/impact/failures.ts';
-import { type ScenarioResult, scenarioDisplayName } from '../../judge/result.ts';
+import { costOf, worstImpact } from '../../judge/account/failures.ts';
+import { type ScenarioResult, scenarioDisplayName } from '../../judge/result/result.ts';
 import type { Expectation } from '../../model/schema.ts';
 import type { ProbedCapability } from '../../record/capabilities.ts';
 import { formatRoundedTime } from '../../util/text.ts';

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import { type Verdict, VERDICTS } from '../../judge/verdict.ts';
+import { type Verdict, VERDICTS } from '../../judge/result/verdict.ts';
 import { formatRoundedTimeRange } from '../../util/text.ts';
 import type { RunReport } from '../report.ts';
 import { REPORTERS } from './index.ts';

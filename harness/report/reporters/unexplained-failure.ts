@@ -1,13 +1,16 @@
 // Summarises a scenario that failed without a known cause: the first deviation, and the events that led to it.
-import { shortenExplanation } from '../../judge/check.ts';
-import { etcdLeaderAt, placementAt } from '../../judge/expectations/placement.ts';
-import { logMessageKey } from '../../judge/log-lines.ts';
-import type { ScenarioResult } from '../../judge/result.ts';
-import { baselineEndMs, eventsOfType } from '../../judge/scenario-view.ts';
-import { sortedByTime } from '../../judge/timelines/series.ts';
-import { vipHoldersAt } from '../../judge/timelines/vip-view.ts';
-import type { Violation } from '../../judge/violations/schema.ts';
-import { unexplainedViolations, SIGNIFICANT_OUTAGE_DIFF_MS } from '../../judge/violations/violations.ts';
+import { shortenExplanation } from '../../judge/verdict/check.ts';
+import { etcdLeaderAt, placementAt } from '../../judge/promise/expectations/placement.ts';
+import { logMessageKey } from '../../judge/result/log-lines.ts';
+import type { ScenarioResult } from '../../judge/result/result.ts';
+import { baselineEndMs, eventsOfType } from '../../judge/timeline/scenario-view.ts';
+import { sortedByTime } from '../../judge/timeline/streaks.ts';
+import { vipHoldersAt } from '../../judge/timeline/vip-view.ts';
+import type { Violation } from '../../judge/result/violations.ts';
+import {
+  unexplainedViolations,
+  SIGNIFICANT_OUTAGE_DIFF_MS,
+} from '../../judge/verdict/violations/violations.ts';
 import { findClusterChanges } from '../../record/cluster-changes.ts';
 import type { LogLine, PodStateEvent, ScenarioRecord } from '../../record/events.ts';
 import { groupBy } from '../../util/grouped.ts';

@@ -1,17 +1,17 @@
 // Describes the violations of a run with their exact figures, the most severe first.
-import { shortenExplanation } from '../../judge/check.ts';
-import { outageOfViolation } from '../../judge/impact/client-impact.ts';
-import { violationSubjectName } from '../../judge/impact/clients.ts';
-import { costOf } from '../../judge/impact/failures.ts';
-import type { ViolationWithScenario } from '../../judge/impact/trials.ts';
-import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result.ts';
-import type { Violation } from '../../judge/violations/schema.ts';
+import { shortenExplanation } from '../../judge/verdict/check.ts';
+import { outageOfViolation } from '../../judge/account/client-impact.ts';
+import { violationSubjectName } from '../../judge/timeline/clients.ts';
+import { costOf } from '../../judge/account/failures.ts';
+import type { ViolationWithScenario } from '../../judge/account/trials.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../../judge/result/result.ts';
+import type { Violation } from '../../judge/result/violations.ts';
 import {
   byViolationSeverity,
   isAccepted,
   isAboutApplication,
   representativeViolation,
-} from '../../judge/violations/violations.ts';
+} from '../../judge/verdict/violations/violations.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { describeOutageWithLimit } from './outage-text.ts';

@@ -1,5 +1,5 @@
 // Draws the verdict of each scenario in each run. A pass is a low bar, an unclear result a middle one and a failure a tall one.
-import { byWorstVerdict } from '../../judge/verdict.ts';
+import { byWorstVerdict } from '../../judge/result/verdict.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 import { html, type Html } from '../reporters/html/markup.ts';

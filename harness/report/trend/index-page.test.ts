@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
-import type { RunResultFile } from '../../judge/result.ts';
+import type { RunResultFile } from '../../judge/result/result.ts';
 import { renderIndexPage } from './index-page.ts';
 
 function night(index: number, events = goodRun()): RunResultFile {

@@ -1,5 +1,5 @@
 // Renders index.html: the regressions, a grid of scenarios by runs, a chart of each outage, and a filterable list of all runs.
-import { countsTowardsVerdict, type RunResultFile } from '../../judge/result.ts';
+import { countsTowardsVerdict, type RunResultFile } from '../../judge/result/result.ts';
 import { groupBy } from '../../util/grouped.ts';
 import { capitalize, formatIsoToMinute, pluralize } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';

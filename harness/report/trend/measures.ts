@@ -1,17 +1,17 @@
 // Extracts the measures by which runs are compared. Each measure is a time in milliseconds for one scenario, and smaller is better.
 import { resolveFormerName } from '../../domain/former-names.ts';
-import { failuresOf } from '../../judge/impact/failures.ts';
-import type { FailureResult } from '../../judge/impact/schema.ts';
+import { failuresOf } from '../../judge/account/failures.ts';
+import type { FailureResult } from '../../judge/result/impact.ts';
 import {
   countsTowardsVerdict,
   type ProbeResult,
   type RunResultFile,
   type ScenarioResult,
-} from '../../judge/result.ts';
-import { outagesSinceFault } from '../../judge/results/outage-results.ts';
-import { openFindingsOf } from '../../judge/user-files/user-files.ts';
-import { HARM_BY_SUBJECT } from '../../judge/violations/schema.ts';
-import { isAccepted } from '../../judge/violations/violations.ts';
+} from '../../judge/result/result.ts';
+import { outagesSinceFault } from '../../judge/assembly/outage-results.ts';
+import { openFindingsOf } from '../../judge/verdict/user-files/user-files.ts';
+import { HARM_BY_SUBJECT } from '../../judge/result/violations.ts';
+import { isAccepted } from '../../judge/verdict/violations/violations.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
 import { formatNameList } from '../../util/text.ts';
 import { measureVipTakeover } from '../reporters/digest.ts';

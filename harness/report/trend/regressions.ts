@@ -1,6 +1,6 @@
 // Defines when a run counts as worse. The last value of each series is compared with a reference, and a worse run never becomes the
 // reference.
-import { DATA_CHECK_NAMES } from '../../judge/checks/index.ts';
+import { DATA_CHECK_NAMES } from '../../judge/verdict/checks/index.ts';
 import type { TrendRun } from './measures.ts';
 import {
   type TrendOutcomePoint,

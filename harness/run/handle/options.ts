@@ -1,6 +1,6 @@
 // The options of `startLab()` and of its handle. The entries have the same form as those in options/options.ts.
 import { z } from 'zod';
-import type { CheckName } from '../../judge/checks/index.ts';
+import type { CheckName } from '../../judge/verdict/checks/index.ts';
 import type { DeclaredFault } from '../../scenario/declared-faults.ts';
 import { omit } from '../../util/omit.ts';
 import { RUN_OPTIONS, SAFETY_OPTIONS } from '../options/options.ts';

@@ -1,9 +1,9 @@
 // Validates what a handle asks for, and turns it into the request of a run and the orders for its scenarios.
 import { inspect } from 'node:util';
 import { isMapping } from '../../config/yaml-documents.ts';
-import type { CheckName } from '../../judge/checks/index.ts';
-import { MAX_RETURN_MS } from '../../judge/checks/outages-ended.ts';
-import { parseLimit, requireMeasuredSubjects } from '../../judge/limits.ts';
+import type { CheckName } from '../../judge/verdict/checks/index.ts';
+import { MAX_RETURN_MS } from '../../judge/verdict/checks/outages-ended.ts';
+import { parseLimit, requireMeasuredSubjects } from '../../judge/promise/limits.ts';
 import type { FunctionProbes } from '../../measure/functions/protocol.ts';
 import { WORKLOAD_SCENARIO_PROBES } from '../../measure/probes/probe.ts';
 import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';

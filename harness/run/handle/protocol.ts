@@ -1,5 +1,5 @@
 // The IPC messages between a handle (lab.ts) and the process that owns its lab (main.ts).
-import type { RunResultFile, ScenarioResult } from '../../judge/result.ts';
+import type { RunResultFile, ScenarioResult } from '../../judge/result/result.ts';
 import type { FunctionProbes } from '../../measure/functions/protocol.ts';
 import { EnvironmentError, EXIT_CODES, explainError, HoldfastError, UsageError } from '../../util/errors.ts';
 import type { WithYamlKeys } from '../options/yaml-keys.ts';

@@ -1,11 +1,11 @@
 // Describes the result of one scenario in a few lines, for the message of a failed assertion.
-import { scenarioCompleted } from '../../judge/checks/scenario-completed.ts';
-import { type Explanation, shortenExplanation } from '../../judge/check.ts';
-import type { ClientImpact } from '../../judge/impact/schema.ts';
-import type { ScenarioResult } from '../../judge/result.ts';
-import { byWorstVerdict, isUndecided } from '../../judge/verdict.ts';
-import { violationSubjectName } from '../../judge/impact/clients.ts';
-import { isAccepted } from '../../judge/violations/violations.ts';
+import { scenarioCompleted } from '../../judge/verdict/checks/scenario-completed.ts';
+import { type Explanation, shortenExplanation } from '../../judge/verdict/check.ts';
+import type { ClientImpact } from '../../judge/result/impact.ts';
+import type { ScenarioResult } from '../../judge/result/result.ts';
+import { byWorstVerdict, isUndecided } from '../../judge/result/verdict.ts';
+import { violationSubjectName } from '../../judge/timeline/clients.ts';
+import { isAccepted } from '../../judge/verdict/violations/violations.ts';
 import { formatRoundedTimeRange, truncateMiddle, withoutFullStop } from '../../util/text.ts';
 
 const MAX_REASON_LENGTH = 400;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../config/read-topology.ts';
-import { outageLimitMs, parseLimit } from '../../judge/limits.ts';
+import { outageLimitMs, parseLimit } from '../../judge/promise/limits.ts';
 import { parseUserProbe } from '../../measure/probes/user-probes.ts';
 import { probesPerWorker } from './service-probes.ts';
 

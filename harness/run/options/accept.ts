@@ -2,8 +2,8 @@
 import { z } from 'zod';
 import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
-import { CAUSE_NAMES } from '../../judge/causes/index.ts';
-import { DATA_CHECK_NAMES } from '../../judge/checks/index.ts';
+import { CAUSE_NAMES } from '../../judge/verdict/causes/index.ts';
+import { DATA_CHECK_NAMES } from '../../judge/verdict/checks/index.ts';
 import { LINT_RULES } from '../../lint/index.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { nearestName } from '../../util/suggest.ts';

@@ -1,7 +1,7 @@
 // --accept: writes the findings and violations that are open today into holdfast.yaml, so that only new ones fail.
 import { type AcceptedFinding, isAcceptedBy, type LintFinding } from '../../domain/finding.ts';
-import type { ScenarioResult } from '../../judge/result.ts';
-import { hasUnacceptableViolation, proposeEntries } from '../../judge/violations/proposed-entries.ts';
+import type { ScenarioResult } from '../../judge/result/result.ts';
+import { hasUnacceptableViolation, proposeEntries } from '../../judge/verdict/violations/proposed-entries.ts';
 import { LINT_RULES } from '../../lint/index.ts';
 import { pluralize } from '../../util/text.ts';
 import { loadAcceptedFindings } from './accepted-findings.ts';

@@ -18,7 +18,7 @@ import {
   type DescribedTopology,
   requireDescribedTopology,
 } from '../../domain/topology/topology.ts';
-import { warnOfUnknownScenarios, requireMeasuredSubjects } from '../../judge/limits.ts';
+import { warnOfUnknownScenarios, requireMeasuredSubjects } from '../../judge/promise/limits.ts';
 import { findNextRelease, requireValidUpgradePath } from '../../lab/images/next-release.ts';
 import { providerDefinition, topologyPurposeOf } from '../../lab/providers/providers.ts';
 import { type ApiLoad, parseLoad } from '../../measure/load/levels.ts';

@@ -1,7 +1,7 @@
 // The options of the commands that create, break or measure a cluster. Each entry defines a key of the library's request, a flag with its
 // help text and environment variable, and how the option appears in "Reproduce this run".
 import { SETTING_NAMES } from '../../domain/topology/settings.ts';
-import { parseLimit } from '../../judge/limits.ts';
+import { parseLimit } from '../../judge/promise/limits.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
 import { V145_PROFILE } from '../../lab/v1.4.5/plan/index.ts';
 import { INSTALL_CHOICES } from '../../lab/v1.4.5/plan/row.ts';

@@ -16,7 +16,7 @@ import type { AcceptedFinding } from '../../domain/finding.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import { clusterNameSchema, topologySchema } from '../../domain/topology/schema.ts';
 import type { AcceptedWeakness } from '../../domain/weakness.ts';
-import { parseLimit } from '../../judge/limits.ts';
+import { parseLimit } from '../../judge/promise/limits.ts';
 import { defineUserProbe } from '../../measure/probes/user-probes.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
 import { baselinesSchema } from '../../report/baseline-file.ts';

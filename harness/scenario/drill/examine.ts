@@ -14,7 +14,7 @@ import {
   isWhole,
   isWholeBeforeSearch,
   wholePartsOf,
-} from '../../judge/drill/whole.ts';
+} from '../../judge/verdict/drill/whole.ts';
 import { requestJson } from '../../kube/calls.ts';
 import type { ClusterExamined } from '../../record/events.ts';
 import { scaleTimeout } from '../../util/timeout-scale.ts';

@@ -2,7 +2,7 @@
 import { groupBy } from '../../util/grouped.ts';
 import { processOfPlan } from '../../faults/process/processes.ts';
 import type { Fault, FaultCall, FaultPlan, HostFaultScripts } from '../../faults/fault.ts';
-import { faultCausesRestart } from '../../judge/triggered-defects.ts';
+import { faultCausesRestart } from '../../judge/timeline/triggered-defects.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import type { ClusterState } from '../../domain/snapshot.ts';
 import type { MaintenanceOperation } from '../../maintenance/operation.ts';

@@ -7,7 +7,7 @@ import type { LintReport } from '../../../harness/advise/lint-report.ts';
 import { Cluster } from '../../../harness/cluster/cluster.ts';
 import { createSteadyStatePoller } from '../../../harness/cluster/state/steady.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import { type RunResultFile, runResultSchema } from '../../../harness/judge/result.ts';
+import { type RunResultFile, runResultSchema } from '../../../harness/judge/result/result.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import { readRun } from '../../../harness/record/journal.ts';
 import { waitFor } from '../../../harness/util/wait.ts';

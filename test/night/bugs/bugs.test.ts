@@ -1,7 +1,7 @@
 // Each bug fails a run on a new lab for its own reason, and its control passes.
 import { expect, test } from 'vitest';
 import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import { startHoldfast } from '../../support/holdfast-command.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { BUGS } from './bugs.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { UNDO_FOLDER } from '../../../harness/faults/undo/undo-script.ts';
 import type { Testbed, Provider } from '../../../harness/hosts/provider.ts';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../../harness/record/run-folder.ts';

@@ -4,8 +4,8 @@ import { readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Provider, Testbed } from '../../../harness/hosts/provider.ts';
-import { type RunResultFile, runResultSchema } from '../../../harness/judge/result.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { type RunResultFile, runResultSchema } from '../../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { readRun } from '../../../harness/record/journal.ts';

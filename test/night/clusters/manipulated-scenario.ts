@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { expect, onTestFailed } from 'vitest';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
-import { judgeRun } from '../../../harness/judge/results/judge.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
+import { judgeRun } from '../../../harness/judge/assembly/judge.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { ClusterRecorder } from '../../../harness/measure/recorder/cluster-recorder.ts';
 import {

@@ -3,8 +3,8 @@
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../../harness/cluster/cluster.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
-import type { Verdict } from '../../../harness/judge/verdict.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
+import type { Verdict } from '../../../harness/judge/result/verdict.ts';
 import powerOffVipHolder from '../../../scenarios/power-off-vip-holder.scenario.ts';
 import { type Manipulation, perform } from './manipulated-scenario.ts';
 import * as manipulations from './manipulations.ts';

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { releaseFilePath } from '../../../harness/lab/images/release/layout.ts';
 import { documentedProgram } from '../../support/documented-program.ts';

@@ -8,7 +8,7 @@ import { buildMirror } from '../../fixtures/release-mirror/build-mirror.ts';
 import { Cluster } from '../../../harness/cluster/cluster.ts';
 import { createSteadyStatePoller } from '../../../harness/cluster/state/steady.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { labelFilter } from '../../../harness/lab/providers/containers/labels.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { runLocal } from '../../../harness/hosts/local.ts';
-import type { RunResultFile } from '../../../harness/judge/result.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import { bridgeName } from '../../../harness/lab/providers/containers/labels.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import {

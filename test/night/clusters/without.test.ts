@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import type { HostRemovalReport } from '../../../harness/lint/without.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { NO_RETRIES } from '../../support/clusters/expect-passed.ts';

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { COMMITS, REMOVED_ROLES, UNCHANGED } from './catalogue.ts';

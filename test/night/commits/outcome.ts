@@ -1,5 +1,5 @@
 // Compares the end of a job with what the catalogue says about its commit.
-import type { RunResultFile } from '../../../harness/judge/result.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import type { Harm } from './catalogue.ts';
 
 const SCREEN_LINES = 40;

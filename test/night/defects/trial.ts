@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
-import type { Verdict } from '../../../harness/judge/verdict.ts';
+import type { Verdict } from '../../../harness/judge/result/verdict.ts';
 import { throughProxy } from '../clusters/pod-access.ts';
 import type { User } from '../distributions/as-a-user.ts';
 import type { CatalogueEntry } from './entry.ts';

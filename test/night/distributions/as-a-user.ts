@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { LintReport } from '../../../harness/advise/lint-report.ts';
-import { runResultSchema, type ScenarioResult } from '../../../harness/judge/result.ts';
+import { runResultSchema, type ScenarioResult } from '../../../harness/judge/result/result.ts';
 import { EXIT_CODES, HoldfastError } from '../../../harness/util/errors.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
 import { SUITES } from '../../../scenarios/suites.ts';

@@ -6,7 +6,7 @@ import { loadTopology } from '../../../harness/config/read-topology.ts';
 import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
 import type { Description } from '../../../harness/domain/description.ts';
 import { describePlan } from '../../../harness/domain/topology/topology.ts';
 import { newRunId } from '../../../harness/record/run-folder.ts';

@@ -1,5 +1,5 @@
 // The clusters that scenarios are drawn for, each with the weaknesses of its design (docs/findings.md).
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
 import type { Drawn } from './draw.ts';
 
 export interface Design {

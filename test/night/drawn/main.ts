@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { stringify } from 'yaml';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
 import { withDockerEngine } from '../../../harness/run/labs/prepare-images.ts';
 import { EXIT_CODES } from '../../../harness/util/errors.ts';
 import { pluralize } from '../../../harness/util/text.ts';

@@ -1,5 +1,5 @@
 // Whether an engineer could use a verdict, and what it was based on.
-import { runResultSchema, type ScenarioResult } from '../../../harness/judge/result.ts';
+import { runResultSchema, type ScenarioResult } from '../../../harness/judge/result/result.ts';
 import { formatRoundedTimeRange, formatRoundedTime, truncateMiddle } from '../../../harness/util/text.ts';
 import { unaccepted } from '../../support/verdicts.ts';
 

@@ -1,7 +1,7 @@
 // Each bad runbook fails for its own mistake, each good one passes, and no drill leaves a lab.
 import { expect, test } from 'vitest';
 import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
-import { runResultSchema } from '../../../harness/judge/result.ts';
+import { runResultSchema } from '../../../harness/judge/result/result.ts';
 import { startHoldfast } from '../../support/holdfast-command.ts';
 import { remains } from '../../support/clusters/machine-remains.ts';
 import { keptFolder } from '../../support/kept-folder.ts';

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect } from 'vitest';
-import type { RunResultFile } from '../../../harness/judge/result.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import { buildReportFromJournal } from '../../../harness/report/reports.ts';
 import { WITHOUT_COMPILER } from '../../support/npm-package.ts';
 

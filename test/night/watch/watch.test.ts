@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { readLeasesAndBudgets } from '../../../harness/cluster/inspection/workloads.ts';
 import { lintDisruptionBudgets, lintHeldLeases } from '../../../harness/lint/cluster/workloads.ts';
-import { longestOutageOf } from '../../../harness/judge/timelines/series.ts';
+import { longestOutageOf } from '../../../harness/judge/timeline/streaks.ts';
 import { requestJson } from '../../../harness/kube/calls.ts';
 import { connectWithKubeconfig } from '../../../harness/kube/login/access.ts';
 import { type Running, TOKEN } from '../remedies/programs.ts';

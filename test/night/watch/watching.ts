@@ -1,7 +1,11 @@
 // Runs holdfast watch with a kubeconfig.
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type RunResultFile, runResultSchema, type ScenarioResult } from '../../../harness/judge/result.ts';
+import {
+  type RunResultFile,
+  runResultSchema,
+  type ScenarioResult,
+} from '../../../harness/judge/result/result.ts';
 import { startHoldfast } from '../../support/holdfast-command.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { FOLDER, stored } from './cluster.ts';

@@ -7,7 +7,7 @@ import { recordOf } from '../../fixtures/runs/record-of.ts';
 import { rehearseOnDesign } from '../../../harness/advise/played-outages.ts';
 import { designOf } from '../../../harness/advise/predict.ts';
 import { loadTopology } from '../../../harness/config/read-topology.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import { hostsWithRole } from '../../../harness/domain/description.ts';
 import { missingRequirement } from '../../../harness/domain/facts.ts';
 import type { Design } from '../../../harness/domain/topology/settings.ts';

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest';
 import { loadTopology } from '../../../harness/config/read-topology.ts';
 import { replaceUserWeaknesses } from '../../../harness/domain/weakness.ts';
-import { CAUSE_NAMES } from '../../../harness/judge/causes/index.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { CAUSE_NAMES } from '../../../harness/judge/verdict/causes/index.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
 import { builtInWeaknessesOf } from '../../../harness/run/labs/built-in-weaknesses.ts';

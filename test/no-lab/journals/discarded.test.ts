@@ -1,6 +1,6 @@
 // A function probe discards the calls that fail while its process is blocked.
 import { expect, test } from 'vitest';
-import { injectedFaults } from '../../../harness/judge/scenario-view.ts';
+import { injectedFaults } from '../../../harness/judge/timeline/scenario-view.ts';
 import type { JournalEvent } from '../../../harness/record/events.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
 import { summarizeScenario } from '../../../harness/run/handle/summary.ts';

@@ -1,7 +1,7 @@
 // Judges the recorded journals of the runbooks in test/night/drills: as they are, and with edits that must change the answer.
 import { expect, test } from 'vitest';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { ClusterExamined, ScenarioRecord } from '../../../harness/record/events.ts';
 import { drillLines } from '../../../harness/report/reporters/drill-lines.ts';
 import { renderDrillRecord } from '../../../harness/report/reporters/drill-record.ts';

@@ -4,7 +4,7 @@ import {
   eventsOfType,
   recordEndMs,
   probeSeriesOf,
-} from '../../../harness/judge/scenario-view.ts';
+} from '../../../harness/judge/timeline/scenario-view.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../../harness/record/capabilities.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../../harness/record/events.ts';
 

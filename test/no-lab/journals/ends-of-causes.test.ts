@@ -1,9 +1,9 @@
 // A cause ends when the state of the cluster says so, however long clients fail. All times are in seconds since the first fault.
 import { expect, test } from 'vitest';
-import { proofSpan } from '../../../harness/judge/causes/cause.ts';
-import { CAUSES } from '../../../harness/judge/causes/index.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
-import { isAccepted } from '../../../harness/judge/violations/violations.ts';
+import { proofSpan } from '../../../harness/judge/verdict/causes/cause.ts';
+import { CAUSES } from '../../../harness/judge/verdict/causes/index.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
+import { isAccepted } from '../../../harness/judge/verdict/violations/violations.ts';
 import { weakness } from '../../support/verdicts.ts';
 import { measuredLonger, onIdleMachine, RESET, secondsSinceFault, withSamples } from './lengthen.ts';
 import { journalRecord } from './stored.ts';

@@ -1,15 +1,15 @@
 // Each excuse of the judge has a journal that needs it, and an edit just beyond its bound that fails. All times are in seconds since the
 // first fault.
 import { expect, test } from 'vitest';
-import { type JudgedPromise, judgedPromises } from '../../../harness/judge/promises/judged.ts';
-import { judgePromise } from '../../../harness/judge/promises/promise-verdict.ts';
-import type { DesignPromise, PromiseContext } from '../../../harness/judge/promises/promise.ts';
-import { excuseUnreadyButServing } from '../../../harness/judge/promises/served-unready.ts';
-import { judgeIgnoringLabStalls } from '../../../harness/judge/promises/stalls-of-lab.ts';
-import { staleConntrackAllowances } from '../../../harness/judge/promises/stale-connections.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
-import { probeSeriesOf } from '../../../harness/judge/scenario-view.ts';
-import { findOfflinePeriods, wasTakenWhileOffline } from '../../../harness/judge/timelines/unmeasured.ts';
+import { type JudgedPromise, judgedPromises } from '../../../harness/judge/promise/judged.ts';
+import { judgePromise } from '../../../harness/judge/promise/promise-verdict.ts';
+import type { DesignPromise, PromiseContext } from '../../../harness/judge/promise/promise.ts';
+import { excuseUnreadyButServing } from '../../../harness/judge/promise/served-unready.ts';
+import { judgeIgnoringLabStalls } from '../../../harness/judge/promise/stalls-of-lab.ts';
+import { staleConntrackAllowances } from '../../../harness/judge/promise/stale-connections.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
+import { probeSeriesOf } from '../../../harness/judge/timeline/scenario-view.ts';
+import { findOfflinePeriods, wasTakenWhileOffline } from '../../../harness/judge/timeline/unmeasured.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../../harness/record/events.ts';
 import { measuredLonger, onIdleMachine, RESET, secondsSinceFault, withSamples } from './lengthen.ts';
 import { caseRecord, journalRecord } from './stored.ts';

@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import type { Description } from '../../../harness/domain/description.ts';
 import type { Defect, DefectTrigger } from '../../../harness/domain/finding.ts';
 import { faultByName } from '../../../harness/faults/index.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
-import { injectedFaults, controlPlaneNodesOf } from '../../../harness/judge/scenario-view.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
+import { injectedFaults, controlPlaneNodesOf } from '../../../harness/judge/timeline/scenario-view.ts';
 import { planFault, applySafetyRules } from '../../../harness/scenario/safety/refusals.ts';
 import { storedRecord } from './stored.ts';
 

@@ -1,9 +1,9 @@
 // What must hold for every record, whatever happened in it.
 import { expect } from 'vitest';
 import { sumOfTermsMs } from '../../../harness/model/time-limit.ts';
-import { judgedPromises } from '../../../harness/judge/promises/judged.ts';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
-import { recordEndMs, probeSeriesOf } from '../../../harness/judge/scenario-view.ts';
+import { judgedPromises } from '../../../harness/judge/promise/judged.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
+import { recordEndMs, probeSeriesOf } from '../../../harness/judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 
 /** Every moment of every series has finite limits, an expected loss, or a reason why it has neither. */

@@ -1,9 +1,9 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { beforeAll, describe, expect, test } from 'vitest';
-import { resolveCheckNames } from '../../../harness/judge/checks/index.ts';
-import { overloadPeriods } from '../../../harness/judge/measurement/machine.ts';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { resolveCheckNames } from '../../../harness/judge/verdict/checks/index.ts';
+import { overloadPeriods } from '../../../harness/judge/timeline/measurement/machine.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { loadScenario, builtInScenarioNames } from '../../../harness/scenario/files.ts';
 import { SECRET } from '../../fixtures/runs/recorded/read.ts';

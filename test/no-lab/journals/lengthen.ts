@@ -1,5 +1,5 @@
 // Edits with a size, for the bounds of what the judge excuses. All times are in seconds since the first fault.
-import { eventsOfType, probeSeriesOf, recordEndMs } from '../../../harness/judge/scenario-view.ts';
+import { eventsOfType, probeSeriesOf, recordEndMs } from '../../../harness/judge/timeline/scenario-view.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../../harness/record/events.ts';
 
 export function secondsSinceFault({ events, started }: ScenarioRecord, atMs: number): number {

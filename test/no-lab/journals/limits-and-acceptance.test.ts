@@ -1,9 +1,9 @@
 // What a limit covers, where it applies, and what an accepted weakness or an outage without an end does to it.
 import { expect, test } from 'vitest';
 import type { AcceptedWeakness } from '../../../harness/domain/weakness.ts';
-import { hasUndecidedOutage } from '../../../harness/judge/certain-failure.ts';
-import { warnOfUnknownScenarios } from '../../../harness/judge/limits.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { hasUndecidedOutage } from '../../../harness/judge/assembly/certain-failure.ts';
+import { warnOfUnknownScenarios } from '../../../harness/judge/promise/limits.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { renderReportMarkdown } from '../../../harness/report/reporters/markdown.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';

@@ -1,9 +1,9 @@
 // How the probes of a test decide its scenario, on journals of Redis with Sentinel. `orders` is a function that writes through Sentinel.
 import { describe, expect, test } from 'vitest';
-import { awaitedProbes } from '../../../harness/judge/awaited-probes.ts';
-import { closestApplicationLogs } from '../../../harness/judge/application-logs.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
-import { injectedFaults, recordEndMs } from '../../../harness/judge/scenario-view.ts';
+import { awaitedProbes } from '../../../harness/judge/verdict/awaited-probes.ts';
+import { closestApplicationLogs } from '../../../harness/judge/result/application-logs.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
+import { injectedFaults, recordEndMs } from '../../../harness/judge/timeline/scenario-view.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../../harness/record/events.ts';
 import { summarizeScenario } from '../../../harness/run/handle/summary.ts';
 import { failed } from './edits.ts';

@@ -2,10 +2,10 @@
 // If you change them on purpose, raise RULES_VERSION, and run: npx vitest run test/no-lab/journals/rules -u
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
-import { proofSpan } from '../../../harness/judge/causes/cause.ts';
-import { CAUSES } from '../../../harness/judge/causes/index.ts';
-import { RULES_VERSION } from '../../../harness/judge/result.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { proofSpan } from '../../../harness/judge/verdict/causes/cause.ts';
+import { CAUSES } from '../../../harness/judge/verdict/causes/index.ts';
+import { RULES_VERSION } from '../../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { allJournals, scenariosOfJournal } from './stored.ts';
 

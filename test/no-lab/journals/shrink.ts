@@ -1,7 +1,7 @@
 // Cuts one scenario out of a run's journal, and makes it small. Every check must come to the same verdict as before.
 import { isDeepStrictEqual } from 'node:util';
 import { recordOf } from '../../fixtures/runs/record-of.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { JournalEvent, RunRecord, ScenarioRecord } from '../../../harness/record/events.ts';
 import { HoldfastError } from '../../../harness/util/errors.ts';
 

@@ -3,12 +3,12 @@
 import { crc32 } from 'node:zlib';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { CAUSE_NAMES } from '../../../harness/judge/causes/index.ts';
-import { overloadPeriods } from '../../../harness/judge/measurement/machine.ts';
-import type { ScenarioResult } from '../../../harness/judge/result.ts';
-import { judgeScenario } from '../../../harness/judge/results/judge.ts';
-import { eventsOfType } from '../../../harness/judge/scenario-view.ts';
-import { VERDICTS } from '../../../harness/judge/verdict.ts';
+import { CAUSE_NAMES } from '../../../harness/judge/verdict/causes/index.ts';
+import { overloadPeriods } from '../../../harness/judge/timeline/measurement/machine.ts';
+import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
+import { eventsOfType } from '../../../harness/judge/timeline/scenario-view.ts';
+import { VERDICTS } from '../../../harness/judge/result/verdict.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
 import { weakness } from '../../support/verdicts.ts';

@@ -5,8 +5,8 @@ import {
   eventsOfType,
   recordEndMs,
   probeSeriesOf,
-} from '../../../harness/judge/scenario-view.ts';
-import { longestOutageOf } from '../../../harness/judge/timelines/series.ts';
+} from '../../../harness/judge/timeline/scenario-view.ts';
+import { longestOutageOf } from '../../../harness/judge/timeline/streaks.ts';
 import { CAPABILITIES } from '../../../harness/record/capabilities.ts';
 import type {
   ProbedCapability,

@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import type { RunResultFile } from '../../../harness/judge/result.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import { buildReportFromJournal } from '../../../harness/report/reports.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));

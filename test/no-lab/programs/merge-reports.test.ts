@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test as base } from 'vitest';
 import { parseRun } from '../../fixtures/runs/record-of.ts';
-import type { RunResultFile } from '../../../harness/judge/result.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import type { JournalEvent, RunStarted } from '../../../harness/record/events.ts';
 import { withDefaultHooks } from '../../../harness/run/caller.ts';
 import type { ClusterBuildMethod } from '../../../harness/run/labs/cluster-builder.ts';

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
-import type { RunResultFile } from '../../../harness/judge/result.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
 import type { ScriptedApi } from '../../support/probes/scripted-api.ts';
 import { makeCertificate } from '../../support/probes/scripted-servers.ts';

@@ -4,7 +4,7 @@ import { designOf, predict } from '../../../harness/advise/predict.ts';
 import { parseTopology } from '../../../harness/config/read-topology.ts';
 import { preferredVipHolder } from '../../../harness/domain/facts.ts';
 import type { DescribedTopology } from '../../../harness/domain/topology/topology.ts';
-import { failureLabel, classifyFault } from '../../../harness/judge/impact/labels.ts';
+import { failureLabel, classifyFault } from '../../../harness/judge/timeline/fault-labels.ts';
 import { joinConfiguration } from '../../../harness/lab/build/kubeadm.ts';
 import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { assumedRolesFromTopology } from '../../../harness/scenario/assumed-roles.ts';

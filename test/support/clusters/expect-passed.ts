@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { type RunResultFile, runResultSchema } from '../../../harness/judge/result.ts';
+import { type RunResultFile, runResultSchema } from '../../../harness/judge/result/result.ts';
 import { problemsIn } from '../verdicts.ts';
 import type { Ended } from '../holdfast-command.ts';
 

@@ -9,7 +9,7 @@ import {
   type Streak,
   consecutiveFailureRuns,
   mergeStreaks,
-} from '../../../harness/judge/timelines/series.ts';
+} from '../../../harness/judge/timeline/streaks.ts';
 import type { ProberNoise, Sample } from '../../../harness/record/events.ts';
 import type { OutageKind } from './reference-server-lines.ts';
 

@@ -1,5 +1,5 @@
 // Defines the time axis of a chart, and converts times and state changes to spans on that axis.
-import { baselineEndMs, eventsOfType, recordEndMs } from '../../../judge/scenario-view.ts';
+import { baselineEndMs, eventsOfType, recordEndMs } from '../../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { LaneSpan, SpanKind } from '../../chart.ts';
 

@@ -1,7 +1,7 @@
 // Builds the chart lanes for the state of the cluster: the leaders of etcd, controller-manager and scheduler, the nodes, and the pods.
-import { MAX_LEASE_RENEWAL_GAP_MS } from '../../../judge/impact/estimates.ts';
-import { datedClusterChanges } from '../../../judge/results/cluster-changes.ts';
-import { eventsOfType } from '../../../judge/scenario-view.ts';
+import { MAX_LEASE_RENEWAL_GAP_MS } from '../../../judge/account/estimates.ts';
+import { datedClusterChanges } from '../../../judge/assembly/cluster-changes.ts';
+import { eventsOfType } from '../../../judge/timeline/scenario-view.ts';
 import type { ClusterChange } from '../../../record/cluster-changes.ts';
 import type { EtcdMemberEvent, PodStateEvent, ScenarioRecord } from '../../../record/events.ts';
 import { groupBy } from '../../../util/grouped.ts';

@@ -1,7 +1,7 @@
 // Builds the chart lanes for failed checks, faults, power state, required states and steady-state checks.
-import { describeCommandEnd, drillCommandsOf } from '../../../judge/drill/view.ts';
-import type { CheckResult } from '../../../judge/result.ts';
-import { eventsOfType, faultLifecycles } from '../../../judge/scenario-view.ts';
+import { describeCommandEnd, drillCommandsOf } from '../../../judge/timeline/drill-view.ts';
+import type { CheckResult } from '../../../judge/result/result.ts';
+import { eventsOfType, faultLifecycles } from '../../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane } from '../../chart.ts';

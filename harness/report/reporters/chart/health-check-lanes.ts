@@ -1,5 +1,5 @@
 // Builds the chart lanes for the results of keepalived's checks, and for the servers that each HAProxy used.
-import { healthCheckHistories, statesDuring } from '../../../judge/timelines/health-checks.ts';
+import { healthCheckHistories, statesDuring } from '../../../judge/timeline/health-checks.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { HealthCheckHistory, HealthCheckState } from '../../../record/health-checks.ts';
 import { groupBy } from '../../../util/grouped.ts';

@@ -1,6 +1,6 @@
 // Builds the chart data of a scenario for the report page.
-import { type CheckResult, scenarioDisplayName } from '../../../judge/result.ts';
-import { probeSeriesOf } from '../../../judge/scenario-view.ts';
+import { type CheckResult, scenarioDisplayName } from '../../../judge/result/result.ts';
+import { probeSeriesOf } from '../../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { Chart, ChartLane, ChartRow } from '../../chart.ts';
 import { timeAxisOf } from './axis.ts';

@@ -1,6 +1,6 @@
 // Builds the chart lanes for the quality of the measurement: delays of the samplers, and CPU load from other processes.
-import { coresUsedByOtherWork } from '../../../judge/measurement/machine.ts';
-import { eventsOfType } from '../../../judge/scenario-view.ts';
+import { coresUsedByOtherWork } from '../../../judge/timeline/measurement/machine.ts';
+import { eventsOfType } from '../../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { pluralize } from '../../../util/text.ts';

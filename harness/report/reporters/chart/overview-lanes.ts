@@ -1,10 +1,10 @@
 // Builds the summary lanes that a timeline shows first: the fault, the user's own probes, the VIP holder, the API and the application.
-import { applicationWorkloads } from '../../../judge/application.ts';
-import { judgedPromises } from '../../../judge/promises/judged.ts';
-import { eventsOfType, type ProbeSeries } from '../../../judge/scenario-view.ts';
-import { longestOutageOf, type Streak } from '../../../judge/timelines/series.ts';
-import { vipTimelineOf } from '../../../judge/timelines/vip-view.ts';
-import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../../../judge/violations/violations.ts';
+import { applicationWorkloads } from '../../../judge/timeline/application.ts';
+import { judgedPromises } from '../../../judge/promise/judged.ts';
+import { eventsOfType, type ProbeSeries } from '../../../judge/timeline/scenario-view.ts';
+import { longestOutageOf, type Streak } from '../../../judge/timeline/streaks.ts';
+import { vipTimelineOf } from '../../../judge/timeline/vip-view.ts';
+import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../../../judge/verdict/violations/violations.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../../record/events.ts';
 import { API_CLIENT_SERIES_FILTERS, isNodePortClientSeries } from '../../../record/live-state.ts';
 import { groupBy } from '../../../util/grouped.ts';

@@ -1,5 +1,5 @@
 // Downsamples a probe series into time buckets of equal length, which limits the size of the chart.
-import type { ProbeSeries } from '../../../judge/scenario-view.ts';
+import type { ProbeSeries } from '../../../judge/timeline/scenario-view.ts';
 import type { Sample } from '../../../record/events.ts';
 import {
   FAILED_LATENCY,

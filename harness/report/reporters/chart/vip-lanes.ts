@@ -1,7 +1,7 @@
 // Builds the chart lanes for the VIP: its holders, the VRRP adverts and gratuitous ARP on the wire, and the observer's ARP entry.
-import { eventsOfType, vipHostsOf } from '../../../judge/scenario-view.ts';
-import type { VipHolderPeriod } from '../../../judge/timelines/vip-timeline.ts';
-import { arpTimelineOf, vipTimelineOf } from '../../../judge/timelines/vip-view.ts';
+import { eventsOfType, vipHostsOf } from '../../../judge/timeline/scenario-view.ts';
+import type { VipHolderPeriod } from '../../../judge/timeline/vip-timeline.ts';
+import { arpTimelineOf, vipTimelineOf } from '../../../judge/timeline/vip-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane } from '../../chart.ts';

@@ -1,5 +1,5 @@
 // Renders the first screen of report.html. It needs no JavaScript.
-import type { RowResult } from '../../../judge/impact/trials.ts';
+import type { RowResult } from '../../../judge/account/trials.ts';
 import { axisTickTimes } from '../../page/view.ts';
 import {
   type Advice,

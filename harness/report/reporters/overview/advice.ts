@@ -1,14 +1,14 @@
 // Chooses the one thing to do first, and words the remedy of each cause with the lines of the user's files that it concerns.
 import { mergeAndSortFindings } from '../../../domain/finding.ts';
-import type { ScenarioCause } from '../../../judge/causes/schema.ts';
-import { shortenExplanation } from '../../../judge/check.ts';
-import type { DrillResult } from '../../../judge/drill/schema.ts';
-import { isEndless } from '../../../judge/impact/losses.ts';
-import type { Trial } from '../../../judge/impact/trials.ts';
-import type { RunResultFile, ScenarioResult } from '../../../judge/result.ts';
-import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
-import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
-import { isAboutApplication, isAccepted } from '../../../judge/violations/violations.ts';
+import type { ScenarioCause } from '../../../judge/result/causes.ts';
+import { shortenExplanation } from '../../../judge/verdict/check.ts';
+import type { DrillResult } from '../../../judge/result/drill.ts';
+import { isEndless } from '../../../judge/account/losses.ts';
+import type { Trial } from '../../../judge/account/trials.ts';
+import type { RunResultFile, ScenarioResult } from '../../../judge/result/result.ts';
+import type { SlowSetting, UserFinding } from '../../../judge/result/user-files.ts';
+import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts';
+import { isAboutApplication, isAccepted } from '../../../judge/verdict/violations/violations.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { capitalize } from '../../../util/text.ts';

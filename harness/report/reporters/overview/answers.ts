@@ -1,9 +1,9 @@
 // Answers three questions about a run: what the cluster survives, what that cost, and what has changed since the last run.
-import type { DrillResult } from '../../../judge/drill/schema.ts';
-import type { RowResult, Trial } from '../../../judge/impact/trials.ts';
-import type { TrialLoss } from '../../../judge/impact/worst-losses.ts';
-import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
-import { isUndecided } from '../../../judge/verdict.ts';
+import type { DrillResult } from '../../../judge/result/drill.ts';
+import type { RowResult, Trial } from '../../../judge/account/trials.ts';
+import type { TrialLoss } from '../../../judge/account/worst-losses.ts';
+import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts';
+import { isUndecided } from '../../../judge/result/verdict.ts';
 import { capitalize, formatNameList, pluralize } from '../../../util/text.ts';
 import { summariseChangedFiles } from '../../trend/file-changes.ts';
 import { describeBeginning, describeRegression } from '../../trend/regression-words.ts';

@@ -1,7 +1,7 @@
 // Words a set of faults for a reader who does not know holdfast: as the label of a row, and as the subject of a sentence.
 import type { Description } from '../../../domain/description.ts';
 import { balancerProgramOf } from '../../../domain/facts.ts';
-import type { FaultSetImpact } from '../../../judge/impact/schema.ts';
+import type { FaultSetImpact } from '../../../judge/result/impact.ts';
 
 const BALANCER_NAMES = { haproxy: 'HAProxy', nginx: 'nginx' } as const;
 

@@ -1,8 +1,8 @@
 // Words the one sentence about the cluster with which every report begins.
-import { hasOutage, isEndless, type Loss, neededRepair } from '../../../judge/impact/losses.ts';
-import { provesNothing, type Trial } from '../../../judge/impact/trials.ts';
-import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
-import { isAccepted } from '../../../judge/violations/violations.ts';
+import { hasOutage, isEndless, type Loss, neededRepair } from '../../../judge/account/losses.ts';
+import { provesNothing, type Trial } from '../../../judge/account/trials.ts';
+import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts';
+import { isAccepted } from '../../../judge/verdict/violations/violations.ts';
 import { capitalize, pluralize, withoutFullStop } from '../../../util/text.ts';
 import { describeRegression } from '../../trend/regression-words.ts';
 import { failureSubject } from './failure-names.ts';

@@ -1,6 +1,6 @@
 // Defines the first screen of a report as plain data. The page, the terminal, report.md and notifications lay out the same overview.
-import type { RowResult } from '../../../judge/impact/trials.ts';
-import type { Verdict } from '../../../judge/verdict.ts';
+import type { RowResult } from '../../../judge/account/trials.ts';
+import type { Verdict } from '../../../judge/result/verdict.ts';
 
 /** The result of the CI job. `worse` means that every scenario passed, but `holdfast trend --gate` fails. */
 export type JobStatus = Verdict | 'worse' | 'watched';

@@ -1,8 +1,8 @@
 // Builds the simplified timeline of one failure: what was broken, which node was active, and when the client was down.
-import type { Loss } from '../../../judge/impact/losses.ts';
-import type { Trial } from '../../../judge/impact/trials.ts';
-import { scenarioDisplayName, type ScenarioResult } from '../../../judge/result.ts';
-import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
+import type { Loss } from '../../../judge/account/losses.ts';
+import type { Trial } from '../../../judge/account/trials.ts';
+import { scenarioDisplayName, type ScenarioResult } from '../../../judge/result/result.ts';
+import { partialFailureShare } from '../../../judge/timeline/outages.ts';
 import { pluralize } from '../../../util/text.ts';
 import type { Chart } from '../../chart.ts';
 import type { RunReport } from '../../report.ts';

@@ -5,8 +5,8 @@ import { changed, failed, isBetween } from '../../../../test/fixtures/runs/alter
 import { BAD_RUNS } from '../../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../../test/fixtures/runs/good-run.ts';
 import { reportOf, reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
-import { allTrials, worstOfEachFailure } from '../../../judge/impact/trials.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import { allTrials, worstOfEachFailure } from '../../../judge/account/trials.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import type { JournalEvent } from '../../../record/events.ts';
 import type { RunReport } from '../../report.ts';
 import { toTrendRun } from '../../trend/measures.ts';

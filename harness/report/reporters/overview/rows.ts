@@ -1,13 +1,13 @@
 // Words one row for each failure: its result, one figure, and the limit that belongs to that figure.
 import type { Description } from '../../../domain/description.ts';
 import { FULL_PROBE_PACE } from '../../../domain/pace.ts';
-import { shortenExplanation } from '../../../judge/check.ts';
-import { violationSubjectName } from '../../../judge/impact/clients.ts';
-import { classifyFault, failureLabel } from '../../../judge/impact/labels.ts';
-import { hasOutage, type Loss, lossOf, shownLengthMs, neededRepair } from '../../../judge/impact/losses.ts';
-import { provesNothing, type Trial, type ViolationWithScenario } from '../../../judge/impact/trials.ts';
-import { scenarioDisplayName } from '../../../judge/result.ts';
-import { isAboutApplication } from '../../../judge/violations/violations.ts';
+import { shortenExplanation } from '../../../judge/verdict/check.ts';
+import { violationSubjectName } from '../../../judge/timeline/clients.ts';
+import { classifyFault, failureLabel } from '../../../judge/timeline/fault-labels.ts';
+import { hasOutage, type Loss, lossOf, shownLengthMs, neededRepair } from '../../../judge/account/losses.ts';
+import { provesNothing, type Trial, type ViolationWithScenario } from '../../../judge/account/trials.ts';
+import { scenarioDisplayName } from '../../../judge/result/result.ts';
+import { isAboutApplication } from '../../../judge/verdict/violations/violations.ts';
 import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { capitalize } from '../../../util/text.ts';

@@ -1,6 +1,6 @@
 // Collects what all parts of the overview of a run are worded from.
-import { allTrials, type Trial, worstOfEachFailure } from '../../../judge/impact/trials.ts';
-import { type WorstLosses, worstLossesOf } from '../../../judge/impact/worst-losses.ts';
+import { allTrials, type Trial, worstOfEachFailure } from '../../../judge/account/trials.ts';
+import { type WorstLosses, worstLossesOf } from '../../../judge/account/worst-losses.ts';
 import type { RunReport } from '../../report.ts';
 import { checkRunForRegressions, type RegressionCheckResult } from '../../trend/last-time.ts';
 import { toTrendRun } from '../../trend/measures.ts';

@@ -1,10 +1,10 @@
 // Assembles the overview of a run in which holdfast injected the faults.
 import { awaitsProvision } from '../../../domain/topology/provision.ts';
 import { describeOwners } from '../../../domain/topology/owners.ts';
-import { describeCommandEnd } from '../../../judge/drill/view.ts';
-import { hasOutage } from '../../../judge/impact/losses.ts';
-import type { Trial } from '../../../judge/impact/trials.ts';
-import { exitCodeOf } from '../../../judge/result.ts';
+import { describeCommandEnd } from '../../../judge/timeline/drill-view.ts';
+import { hasOutage } from '../../../judge/account/losses.ts';
+import type { Trial } from '../../../judge/account/trials.ts';
+import { exitCodeOf } from '../../../judge/result/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatIsoToMinute, pluralize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';

@@ -1,7 +1,7 @@
 // Words the parts of an overview as lines of plain text, for the terminal, notifications and JUnit.
-import { allTrials, worstOfEachFailure } from '../../../judge/impact/trials.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { isAccepted } from '../../../judge/violations/violations.ts';
+import { allTrials, worstOfEachFailure } from '../../../judge/account/trials.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { isAccepted } from '../../../judge/verdict/violations/violations.ts';
 import { type Advice, type Answer, type Overview, type OverviewRow, RESULT_WORDS } from './overview.ts';
 import { describeViolation, rowOfTrial } from './rows.ts';
 import { describeLoss } from './words.ts';

@@ -1,10 +1,10 @@
 // Assembles the overview of `holdfast watch`, in which others change the cluster. Each outage that clients saw is a row.
-import { clientCapabilityOf, clientName } from '../../../judge/impact/clients.ts';
-import type { FailureCost } from '../../../judge/impact/schema.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { noteBeforeOutageEnd } from '../../../judge/results/cluster-changes.ts';
-import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
-import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
+import { clientCapabilityOf, clientName } from '../../../judge/timeline/clients.ts';
+import type { FailureCost } from '../../../judge/result/impact.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { noteBeforeOutageEnd } from '../../../judge/assembly/cluster-changes.ts';
+import { partialFailureShare } from '../../../judge/timeline/outages.ts';
+import { mayHaveBrokenLimit } from '../../../judge/verdict/violations/violations.ts';
 import { capitalize, pluralize, withoutFullStop } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { describeClusterChange } from '../cluster-change-text.ts';

@@ -1,8 +1,8 @@
 // Plain phrases for what clients lost. The first screen uses them in place of ranges, percentages and the IDs of probes.
-import { clientCapabilityOf, OPEN_CONNECTIONS } from '../../../judge/impact/clients.ts';
-import { hasOutage, isEndless, shownLengthMs } from '../../../judge/impact/losses.ts';
-import type { ClientImpact, FailureCost } from '../../../judge/impact/schema.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import { clientCapabilityOf, OPEN_CONNECTIONS } from '../../../judge/timeline/clients.ts';
+import { hasOutage, isEndless, shownLengthMs } from '../../../judge/account/losses.ts';
+import type { ClientImpact, FailureCost } from '../../../judge/result/impact.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 
 export type Client = Pick<ClientImpact, 'discarded' | 'client' | 'capability' | 'probe'> &

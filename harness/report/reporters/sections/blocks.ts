@@ -1,5 +1,5 @@
 // Defines the building blocks of a report. Sections are plain data, so the terminal, Markdown and HTML all render the same content.
-import type { Cleanliness, Verdict } from '../../../judge/verdict.ts';
+import type { Cleanliness, Verdict } from '../../../judge/result/verdict.ts';
 import type { Chart } from '../../chart.ts';
 import type { Overview } from '../overview/overview.ts';
 

@@ -1,6 +1,6 @@
 // Builds the warnings that follow the overview, and the rest of the short report in the terminal.
 import { describeUntested } from '../../../domain/topology/owners.ts';
-import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result.ts';
+import { countsTowardsVerdict, type RunResultFile } from '../../../judge/result/result.ts';
 import type { RunReport } from '../../report.ts';
 import { cleanupFailureLines, scenarioTitle, scenariosNotStarted, reproduceCommand } from '../digest.ts';
 import {

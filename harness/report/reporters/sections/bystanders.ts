@@ -1,8 +1,8 @@
 // Reports what workloads lost, which bystanders were harmed, and how long applications kept working without the API.
-import { applicationText } from '../../../judge/bystanders/applications.ts';
-import { bystanderText, byWorstBystander } from '../../../judge/bystanders/bystanders.ts';
-import { workloadLossText, worstLossFirst } from '../../../judge/bystanders/losses.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import { applicationText } from '../../../judge/timeline/bystanders/applications.ts';
+import { bystanderText, byWorstBystander } from '../../../judge/timeline/bystanders/bystanders.ts';
+import { workloadLossText, worstLossFirst } from '../../../judge/timeline/bystanders/losses.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { type ReportBlock, factsBlock } from './blocks.ts';
 import { scenarioTitle } from '../digest.ts';

@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { goodRun, MOMENTS } from '../../../../test/fixtures/runs/good-run.ts';
 import { parseRun, reportOf } from '../../../../test/fixtures/runs/record-of.ts';
-import { logLineStep } from '../../../judge/causes/cause.ts';
+import { logLineStep } from '../../../judge/verdict/causes/cause.ts';
 import type { LogLine } from '../../../record/events.ts';
 import { chatOf } from '../../../../test/support/overview.ts';
 import { reportHtml } from '../html/page.ts';

@@ -1,8 +1,8 @@
 // Builds the section with the evidence for each cause, and with the events of failures that have no known cause. The overview has the remedies.
-import type { RunCause } from '../../../judge/causes/schema.ts';
-import type { RunResultFile } from '../../../judge/result.ts';
-import { proposeEntries } from '../../../judge/violations/proposed-entries.ts';
-import { byViolationSeverity, unexplainedViolations } from '../../../judge/violations/violations.ts';
+import type { RunCause } from '../../../judge/result/causes.ts';
+import type { RunResultFile } from '../../../judge/result/result.ts';
+import { proposeEntries } from '../../../judge/verdict/violations/proposed-entries.ts';
+import { byViolationSeverity, unexplainedViolations } from '../../../judge/verdict/violations/violations.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import { scenarioTitle, formatScenarioTime, timeColumnHeading } from '../digest.ts';

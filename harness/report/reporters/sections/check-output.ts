@@ -1,7 +1,7 @@
 // Quotes what checks have collected: the events and logs of an application that is not ready, and the output of the user's commands.
-import { describeCommandEnd } from '../../../judge/drill/view.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { byViolationSeverity } from '../../../judge/violations/violations.ts';
+import { describeCommandEnd } from '../../../judge/timeline/drill-view.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { byViolationSeverity } from '../../../judge/verdict/violations/violations.ts';
 import { formatScenarioTime, scenarioTitle } from '../digest.ts';
 import { codeBlock, sectionBlock, type SectionBlock } from './blocks.ts';
 

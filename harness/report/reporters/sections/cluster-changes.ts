@@ -1,9 +1,9 @@
 // Builds the opening of a report for `holdfast watch`, where others change the cluster. It shows how long clients could not use the
 // cluster.
-import type { ApiDegradation } from '../../../judge/outage-schema.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { noteBeforeOutageEnd } from '../../../judge/results/cluster-changes.ts';
-import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
+import type { ApiDegradation } from '../../../judge/result/outage.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { noteBeforeOutageEnd } from '../../../judge/assembly/cluster-changes.ts';
+import { mayHaveBrokenLimit } from '../../../judge/verdict/violations/violations.ts';
 import { pluralize, formatRoundedTimeRange, formatRoundedTime, withoutFullStop } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { describeClusterChange } from '../cluster-change-text.ts';

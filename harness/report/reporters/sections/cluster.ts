@@ -1,5 +1,5 @@
 // Builds the sections about the cluster: what holdfast could not determine, the timers that promises depend on, and the setup time.
-import type { RunResultFile } from '../../../judge/result.ts';
+import type { RunResultFile } from '../../../judge/result/result.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import { appendixSection, paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
 

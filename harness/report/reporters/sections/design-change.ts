@@ -1,6 +1,6 @@
 // Builds the section that compares the measured gain of a design change with the predicted gain.
-import type { OutageBeforeAndAfter } from '../../../judge/design-change-schema.ts';
-import type { RunResultFile } from '../../../judge/result.ts';
+import type { OutageBeforeAndAfter } from '../../../judge/result/design-change.ts';
+import type { RunResultFile } from '../../../judge/result/result.ts';
 import { pluralize, formatRoundedTimeRange } from '../../../util/text.ts';
 import { paragraphBlock, sectionBlock, type SectionBlock, tableBlock } from './blocks.ts';
 

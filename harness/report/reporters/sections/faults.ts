@@ -1,5 +1,5 @@
 // Builds the opening of a report for `holdfast run`: the overview, what it must not hide, and the evidence behind it.
-import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result.ts';
+import { countsTowardsVerdict, type ScenarioResult } from '../../../judge/result/result.ts';
 import type { RunReport } from '../../report.ts';
 import { reproduceCommand } from '../digest.ts';
 import { runGanttDiagram, topologyDiagram } from '../mermaid.ts';

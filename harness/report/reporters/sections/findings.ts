@@ -1,6 +1,6 @@
 // Collects the observations of all scenarios (`findings` in result.json) for the summary of a report.
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { byWorstVerdict } from '../../../judge/verdict.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { byWorstVerdict } from '../../../judge/result/verdict.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { scenarioTitle } from '../digest.ts';
 import { type ReportBlock, sectionBlock } from './blocks.ts';

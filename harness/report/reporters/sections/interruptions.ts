@@ -1,8 +1,8 @@
 // Describes the interruptions that clients saw. Outages of several probes with the same cause count as one interruption.
-import { clientCapabilityOf } from '../../../judge/impact/clients.ts';
-import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result.ts';
-import { longestOutageOf } from '../../../judge/timelines/series.ts';
-import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
+import { clientCapabilityOf } from '../../../judge/timeline/clients.ts';
+import type { OutageResult, ProbeResult, ScenarioResult } from '../../../judge/result/result.ts';
+import { longestOutageOf } from '../../../judge/timeline/streaks.ts';
+import { mayHaveBrokenLimit } from '../../../judge/verdict/violations/violations.ts';
 import { API_CLIENT_SERIES_FILTERS } from '../../../record/live-state.ts';
 
 /**

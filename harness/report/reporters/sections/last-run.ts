@@ -1,6 +1,6 @@
 // Builds the table that shows each outage beside that of the last run that tried the same failure.
-import { mostSevereOutage } from '../../../judge/impact/failures.ts';
-import type { FailureCost } from '../../../judge/impact/schema.ts';
+import { mostSevereOutage } from '../../../judge/account/failures.ts';
+import type { FailureCost } from '../../../judge/result/impact.ts';
 import type { RunReport } from '../../report.ts';
 import { toTrendRun, type TrendRun } from '../../trend/measures.ts';
 import { describeClientOutage } from '../outage-text.ts';

@@ -1,8 +1,8 @@
 // Builds the blocks that show what the cluster's programs logged during a scenario that did not pass.
-import { closestApplicationLogs } from '../../../judge/application-logs.ts';
-import { allTrials } from '../../../judge/impact/trials.ts';
-import { linesClosestToKeyEvents } from '../../../judge/log-lines.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import { closestApplicationLogs } from '../../../judge/result/application-logs.ts';
+import { allTrials } from '../../../judge/account/trials.ts';
+import { linesClosestToKeyEvents } from '../../../judge/result/log-lines.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { truncateMiddle } from '../../../util/text.ts';
 import type { ScenarioReport } from '../../report.ts';
 import { formatScenarioTime, scenarioTitle } from '../digest.ts';

@@ -1,5 +1,5 @@
 // Builds the facts at the top of a scenario's section that do not concern its fault: writes, slow answers, new pods and load.
-import type { ScenarioResult } from '../../../judge/result.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { pluralize, formatRoundedTime } from '../../../util/text.ts';
 import { writesSummary } from '../digest.ts';
 

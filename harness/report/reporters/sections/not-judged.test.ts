@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { goodRun } from '../../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../../test/fixtures/runs/record-of.ts';
-import { judgeScenario } from '../../../judge/results/judge.ts';
+import { judgeScenario } from '../../../judge/assembly/judge.ts';
 import { notJudgedSubjects } from './not-judged.ts';
 
 const judged = judgeScenario(recordOf(goodRun()));

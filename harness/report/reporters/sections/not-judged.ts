@@ -1,7 +1,7 @@
 // Lists the subjects that the verdict of a run does not cover.
-import { costOf } from '../../../judge/impact/failures.ts';
-import type { UnjudgedSubject } from '../../../judge/promises/schema.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import { costOf } from '../../../judge/account/failures.ts';
+import type { UnjudgedSubject } from '../../../judge/result/promises.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { formatNameList } from '../../../util/text.ts';
 import { scenarioTitle, describeNotJudged } from '../digest.ts';

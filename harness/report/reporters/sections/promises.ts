@@ -1,9 +1,9 @@
 // Builds the tables of a scenario's limits and violations.
-import { shortenExplanation } from '../../../judge/check.ts';
-import { isMaintenanceStep } from '../../../judge/impact/labels.ts';
-import type { PromiseResult } from '../../../judge/promises/schema.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { isAboutApplication } from '../../../judge/violations/violations.ts';
+import { shortenExplanation } from '../../../judge/verdict/check.ts';
+import { isMaintenanceStep } from '../../../judge/timeline/fault-labels.ts';
+import type { PromiseResult } from '../../../judge/result/promises.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { isAboutApplication } from '../../../judge/verdict/violations/violations.ts';
 import { formatExactSeconds, sumOfTermsMs, describeTerms } from '../../../model/time-limit.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import {

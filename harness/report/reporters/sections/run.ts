@@ -1,5 +1,5 @@
 // Assembles all sections of a report: its opening, one section for each scenario, and the details of the run.
-import { countsTowardsVerdict } from '../../../judge/result.ts';
+import { countsTowardsVerdict } from '../../../judge/result/result.ts';
 import { describeProbePace } from '../../../domain/pace.ts';
 import { memoize } from '../../../util/memoize.ts';
 import { pluralize } from '../../../util/text.ts';

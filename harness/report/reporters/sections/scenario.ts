@@ -5,7 +5,7 @@ import {
   type ProbeWindow,
   scenarioDisplayName,
   type ScenarioResult,
-} from '../../../judge/result.ts';
+} from '../../../judge/result/result.ts';
 import {
   pluralize,
   formatPercent,

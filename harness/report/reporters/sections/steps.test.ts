@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { recordedText } from '../../../../test/fixtures/runs/recorded/read.ts';
 import { reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
-import type { ScenarioResult } from '../../../judge/result.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { renderBlocksAsText } from '../terminal.ts';
 import { stepTableFromFaults } from './steps.ts';
 

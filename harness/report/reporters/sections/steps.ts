@@ -1,6 +1,6 @@
 // Builds the table of the steps of a change, with the outages in each step. An outage belongs to the step in which it began.
-import type { OutageResult, ScenarioResult } from '../../../judge/result.ts';
-import { partialFailureShare } from '../../../judge/timelines/disruptions.ts';
+import type { OutageResult, ScenarioResult } from '../../../judge/result/result.ts';
+import { partialFailureShare } from '../../../judge/timeline/outages.ts';
 import { groupBy } from '../../../util/grouped.ts';
 import { pluralize, formatRoundedTimeRange, formatRoundedTime } from '../../../util/text.ts';
 import { type ReportBlock, paragraphBlock, tableBlock } from './blocks.ts';

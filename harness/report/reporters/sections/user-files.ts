@@ -1,7 +1,7 @@
 // Builds what a report says about the user's files: findings, slow settings, and the files that have changed since the last good run.
-import type { RunResultFile } from '../../../judge/result.ts';
-import type { SlowSetting, UserFinding } from '../../../judge/user-files/schema.ts';
-import { openFindingsOf } from '../../../judge/user-files/user-files.ts';
+import type { RunResultFile } from '../../../judge/result/result.ts';
+import type { SlowSetting, UserFinding } from '../../../judge/result/user-files.ts';
+import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts';
 import { capitalize, formatNameList, formatRoundedTime } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { describeChangedFiles } from '../../trend/file-changes.ts';

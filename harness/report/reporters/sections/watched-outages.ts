@@ -1,7 +1,7 @@
 // Orders the outages of a watch, and finds their time of day and the changes around them.
-import type { ScenarioResult } from '../../../judge/result.ts';
-import { findChangesNearOutage } from '../../../judge/results/cluster-changes.ts';
-import { mayHaveBrokenLimit } from '../../../judge/violations/violations.ts';
+import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { findChangesNearOutage } from '../../../judge/assembly/cluster-changes.ts';
+import { mayHaveBrokenLimit } from '../../../judge/verdict/violations/violations.ts';
 import { APISERVER_PROGRAM } from '../../../record/cluster-changes.ts';
 import { formatUtcTime } from '../../../util/text.ts';
 import type { ClientInterruption } from './interruptions.ts';

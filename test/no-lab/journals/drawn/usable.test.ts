@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { ScenarioResult } from '../../../../harness/judge/result.ts';
-import { judgeScenario } from '../../../../harness/judge/results/judge.ts';
+import type { ScenarioResult } from '../../../../harness/judge/result/result.ts';
+import { judgeScenario } from '../../../../harness/judge/assembly/judge.ts';
 import { parseSettings } from '../../../../harness/run/options/settings-file.ts';
 import { caseRecord, storedRecord } from '../stored.ts';
 import { worsened } from '../worsen.ts';

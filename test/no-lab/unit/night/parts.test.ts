@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { builtInScenarioNames } from '../../../../harness/scenario/files.ts';
-import { CAUSES } from '../../../../harness/judge/causes/index.ts';
+import { CAUSES } from '../../../../harness/judge/verdict/causes/index.ts';
 import { SUBJECTS } from '../../../night/distributions/clusters.ts';
 import { DESIGNS } from '../../../night/drawn/designs.ts';
 import { ROOT } from '../../../support/manual.ts';

@@ -1,0 +1,50 @@
+// Checks that the cluster reached, in time, every state that the scenario demanded.
+import { pluralize, joinAsSentences, formatVerdictTime } from '../../../util/text.ts';
+import { type RequirementVerdict, type Check, invalid, pass, withDetails } from '../check.ts';
+import { eventsOfType } from '../../timeline/scenario-view.ts';
+import { worstVerdict } from '../../result/verdict.ts';
+import {
+  overloadRemark,
+  overloadPeriods,
+  inconclusiveIfOverloaded,
+} from '../../timeline/measurement/machine.ts';
+
+export const demandsKept = {
+  name: 'demands-kept',
+  question: 'Was every demand that the scenario makes met in time?',
+  limit: 'every demand met within its timeout',
+  judge(record) {
+    const demands = eventsOfType(record.events, 'demand');
+    if (demands.length === 0) return invalid('The scenario made no demands, or ended before the first.');
+    const broken = demands.filter(({ kept }) => !kept);
+    const measured = {
+      value: demands.length - broken.length,
+      unit: `of ${pluralize(demands.length, 'demand')}`,
+    };
+    const [first] = broken;
+    if (first) {
+      const starved = overloadPeriods(record);
+      const breaches = broken.map(({ what, found, fromMs, atMs: toMs, limitMs }): RequirementVerdict => ({
+        verdict: limitMs === undefined ? 'fail' : inconclusiveIfOverloaded('fail', starved, { fromMs, toMs }),
+        subject: 'demand',
+        explanation: joinAsSentences([
+          `${what}: not met${limitMs === undefined ? '' : ` within ${formatVerdictTime(limitMs)}`}, ${found}`,
+        ]),
+        moment: { fromMs, toMs },
+      }));
+      const [main = '', ...others] = breaches.map(({ explanation }) => explanation);
+      const moment = { fromMs: first.fromMs, toMs: first.atMs };
+      return {
+        verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
+        breaches,
+        measured,
+        ...withDetails(main, ...others, overloadRemark(starved, moment)),
+        moment,
+      };
+    }
+    const kept = demands.map(({ what, atMs, fromMs, limitMs }) =>
+      limitMs === undefined ? what : `${what} after ${formatVerdictTime(atMs - fromMs)}`,
+    );
+    return pass(`${kept.join('; ')}.`, measured);
+  },
+} as const satisfies Check;

@@ -1,0 +1,240 @@
+// Compares the measured outages and availability with the limits that the user has set.
+import { FULL_PROBE_PACE } from '../../../domain/pace.ts';
+import { API_ACCESS_SUBJECT, BYSTANDERS_LIMIT_SUBJECT } from '../../../record/capabilities.ts';
+import type { ScenarioRecord } from '../../../record/events.ts';
+import { WATCH_STOPPED_DETAIL } from '../../../record/workloads.ts';
+import {
+  capitalize,
+  formatVerdictTimeRange,
+  pluralize,
+  decimalsToTellFromLimit,
+  formatPercent,
+  formatVerdictTime,
+} from '../../../util/text.ts';
+import { withoutSeriesFromHosts } from '../../timeline/application.ts';
+import { bystandersOf, bystanderText } from '../../timeline/bystanders/bystanders.ts';
+import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
+import { recoveryOf } from '../drill/drill.ts';
+import { drillPlanOf } from '../../timeline/drill-view.ts';
+import { limitsInForce } from '../../promise/limits-in-force.ts';
+import { limitAppliesTo, type UserLimit } from '../../promise/limits.ts';
+import {
+  overloadPeriods,
+  inconclusiveIfOverloaded,
+  overloadRemark,
+} from '../../timeline/measurement/machine.ts';
+import { describeFailureBeforeFault } from '../../promise/own-probes.ts';
+import {
+  eventsOfType,
+  injectedFaults,
+  type ProbeSeries,
+  probeSeriesOf,
+  unmeasuredPeriodsOf,
+} from '../../timeline/scenario-view.ts';
+import { type Outage, partialFailureShare } from '../../timeline/outages.ts';
+import { toClientOutage } from '../../timeline/endings.ts';
+import { failedRequestTimeMs, availabilityBounds } from '../../timeline/streaks.ts';
+import { totalSpanMs } from '../../timeline/span.ts';
+import { byWorstVerdict, judgeAgainstLimit, type Verdict } from '../../result/verdict.ts';
+import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
+
+export const limitsKept = {
+  name: 'limits-kept',
+  question: 'Were the limits kept that you set with --limit or in the scenario?',
+  limit: 'the limits that you set',
+  judgesSamples: true,
+  judge(record) {
+    // The check of the writes applies a limit on the loss of data, and only a drill has a time to recover.
+    const limits = limitsInForce(record).filter(
+      ({ kind }) => kind !== 'loss' && (kind !== 'recovery' || drillPlanOf(record)),
+    );
+    if (limits.length === 0 && record.started.limits?.length) return undefined;
+    const judged = limits
+      .flatMap((limit) => judgementOfWorst(judgeLimit(limit, record)) ?? [])
+      .toSorted(byWorstVerdict);
+    const [worst, ...others] = judged;
+    if (!worst) return invalid('No limits were set.');
+    const limit = limits.map(({ text }) => text).join('; ');
+    const breaches = judged.flatMap((one) => one.breaches ?? []);
+    return {
+      ...worst,
+      limit,
+      breaches,
+      ...withDetails(worst, ...others.map(({ explanation }) => explanation)),
+    };
+  },
+} as const satisfies Check;
+
+type LimitVerdict = Omit<RequirementVerdict, 'subject'>;
+
+function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly RequirementVerdict[] {
+  const { subject, kind, value } = limit;
+  if (kind === 'recovery') return [{ ...judgeRecovery(value, record), subject: 'api' }];
+  if (subject === BYSTANDERS_LIMIT_SUBJECT) return [{ ...judgeBystanders(value, record), subject }];
+  const all = probeSeriesOf(record).filter(
+    ({ definition, samples }) => limitAppliesTo(subject, definition) && samples.length > 0,
+  );
+  const hit = injectedFaults(record).flatMap(({ prepared }) => prepared.target.split(','));
+  const measured = withoutSeriesFromHosts(all, hit);
+  if (measured.length === 0)
+    return [
+      { verdict: 'invalid', subject: 'other', explanation: `${limit.text}: no probe measured ${subject}.` },
+    ];
+  const lacksWrites =
+    subject === API_ACCESS_SUBJECT && !all.some(({ definition }) => definition.capability === 'api-write');
+  const explanation = `${limit.text}: not checked, because no write was tried.`;
+  const unchecked: RequirementVerdict[] = lacksWrites
+    ? [{ verdict: 'inconclusive', subject: 'api', explanation }]
+    : [];
+  return measured
+    .flatMap((series): RequirementVerdict | RequirementVerdict[] => {
+      const { name: probe, capability } = series.definition;
+      const broken = describeFailureBeforeFault(record, series);
+      if (broken !== undefined)
+        return { verdict: 'invalid', subject: 'own', probe, explanation: `${capitalize(broken)}.` };
+      const judged =
+        kind === 'outage' ? judgeOutages(series, value, record) : [judgeAvailability(series, value, record)];
+      return judged.map((one) => ({ ...one, probe, subject: SUBJECT_BY_CAPABILITY[capability] }));
+    })
+    .concat(unchecked);
+}
+
+function judgeRecovery(limitMs: number, record: ScenarioRecord): LimitVerdict {
+  const recovery = recoveryOf(record);
+  if (!recovery) return { verdict: 'invalid', explanation: 'The time to recover was not measured.' };
+  const { lowerMs, upperMs } = recovery;
+  const decimals = decimalsToTellFromLimit(limitMs, lowerMs, upperMs);
+  const [took, limit] = [
+    formatVerdictTimeRange(lowerMs, upperMs, decimals),
+    formatVerdictTime(limitMs, decimals),
+  ];
+  return {
+    verdict: judgeAgainstLimit(recovery, limitMs),
+    measured: { of: 'fault', lowerMs, upperMs, limitMs },
+    summary: `the time to recover was ${took}, limit ${limit}`,
+    explanation: `The time to recover was ${took}; the limit is ${limit}.`,
+  };
+}
+
+/** Judges the bystanders by an outage limit. A limit of 0 allows no bystander at all, however quickly it recovers. */
+function judgeBystanders(limitMs: number, record: ScenarioRecord): LimitVerdict {
+  const all = bystandersOf(record) ?? [];
+  const over = all.filter(({ outageMs }) => limitMs === 0 || outageMs > limitMs);
+  const worst = over[0] ?? all[0];
+  if (
+    over.length === 0 &&
+    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== WATCH_STOPPED_DETAIL)
+      ?.change !== 'opened'
+  )
+    return {
+      verdict: 'inconclusive',
+      explanation: 'Pods were not watched until the end, so bystanders may be missing.',
+    };
+  if (!worst) return { verdict: 'pass', explanation: 'No bystander got hurt.' };
+  const { outageMs, isBack, seenAtMs } = worst;
+  return {
+    verdict: over.length > 0 ? 'fail' : isBack ? 'pass' : 'inconclusive',
+    measured: { of: 'length', lowerMs: outageMs, ...(isBack && { upperMs: outageMs }), limitMs },
+    ...withDetails(
+      `${pluralize(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${formatVerdictTime(limitMs)}.`,
+      `${bystanderText(worst)}.`,
+    ),
+    moment: { fromMs: seenAtMs, toMs: seenAtMs },
+  };
+}
+
+function judgeOutages(series: ProbeSeries, limitMs: number, record: ScenarioRecord): readonly LimitVerdict[] {
+  const doubt = whyOutageMayBeMissed(series, limitMs);
+  return [
+    ...series.outages.map((one) => judgeOutage(series, one, limitMs, record)),
+    doubt === undefined
+      ? { verdict: 'pass', explanation: `${series.definition.name} had no outage.` }
+      : { verdict: 'inconclusive', explanation: doubt },
+  ];
+}
+
+/**
+ * Explains why a series could have missed an outage above the limit: its samples are too far apart, or a successful request waited too
+ * long. Returns undefined otherwise.
+ */
+function whyOutageMayBeMissed({ definition, samples }: ProbeSeries, limitMs: number): string | undefined {
+  const { name, intervalMs, usualMs } = definition;
+  if (usualMs === undefined) return undefined;
+  // Waits below the request timeout do not count as outages even at the fastest sampling rate, so they are ignored here too.
+  const seenMs = Math.max(limitMs, FULL_PROBE_PACE.timeoutMs);
+  const waitedMs = samples.reduce(
+    (most, { ok, durationMs }) => Math.max(most, ok ? durationMs - usualMs : 0),
+    0,
+  );
+  if (intervalMs > Math.max(limitMs, 5 * FULL_PROBE_PACE.intervalMs))
+    return `${name} has a sample every ${formatVerdictTime(intervalMs)}, too few for a limit of ${formatVerdictTime(limitMs)}; lower --interval.`;
+  const decimals = decimalsToTellFromLimit(limitMs, waitedMs);
+  if (waitedMs > seenMs)
+    return `A request of ${name} took ${formatVerdictTime(waitedMs, decimals)} longer than usual; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
+  return undefined;
+}
+
+function judgeOutage(
+  series: ProbeSeries,
+  outage: Outage,
+  limitMs: number,
+  record: ScenarioRecord,
+): LimitVerdict {
+  const { definition, outages } = series;
+  const { startMs, endMs, lastFailedMs, lowerMs, upperMs, failures, samples } = outage;
+  const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
+  // A single failed request has no length, but proves that there was an outage.
+  const byLength = limitMs === 0 ? 'fail' : judgeAgainstLimit({ lowerMs, upperMs }, limitMs);
+  const verdict = inconclusiveIfOverloaded(byLength, overloadPeriods(record), span, lowerMs - limitMs);
+  const isOpen = verdict === 'pass' && toClientOutage(record, series, outage).end === 'with the repair';
+  const which = outages.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
+  const share =
+    partialFailureShare(outage) === undefined ? '' : `, in which ${failures} of ${samples} requests failed`;
+  const decimals = decimalsToTellFromLimit(limitMs, lowerMs, upperMs);
+  const explanation = `${which} outage of ${definition.name} was ${formatVerdictTimeRange(lowerMs, upperMs, decimals)}${share}; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
+  const doubt = isOpen
+    ? 'The fault was healed while the outage lasted, before the limit ran out.'
+    : verdict === byLength
+      ? whyLengthIsUndecided(outage, verdict)
+      : overloadRemark(overloadPeriods(record), span);
+  return {
+    verdict: isOpen ? 'inconclusive' : verdict,
+    measured: { of: 'length', lowerMs, upperMs, limitMs },
+    // Tables leave out details, and the figures alone would read like a pass or a failure.
+    explanation: `${explanation} ${doubt}`.trim(),
+    moment: { fromMs: startMs, toMs: endMs },
+  };
+}
+
+/** Returns a sentence, which is empty unless the verdict is inconclusive. */
+function whyLengthIsUndecided({ upperMs }: Outage, verdict: Verdict): string {
+  if (verdict !== 'inconclusive') return '';
+  return upperMs === undefined
+    ? 'The record lacks the start or the end of that outage.'
+    : 'The samples are too far apart to tell whether the limit was kept.';
+}
+
+function judgeAvailability(
+  { definition: { name, intervalMs }, samples, outages }: ProbeSeries,
+  minAvailability: number,
+  record: ScenarioRecord,
+): LimitVerdict {
+  const unmeasuredMs = totalSpanMs(unmeasuredPeriodsOf(record));
+  const available = availabilityBounds(samples, unmeasuredMs);
+  if (!available) return { verdict: 'invalid', explanation: `${name} has too few samples.` };
+  const { lower } = available;
+  // The upper bound assumes that isolated failures lasted no time at all. That is too optimistic for many failures close together, so
+  // outages lower the bound.
+  const watchedMs = (samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0) - unmeasuredMs;
+  const downMs = outages.reduce((sum, one) => sum + failedRequestTimeMs(one, intervalMs), 0);
+  const upper = Math.max(lower, Math.min(available.upper, 1 - downMs / watchedMs));
+  const decided = lower >= minAvailability ? 'pass' : 'inconclusive';
+  // The limit keeps all its digits, because 99.999 % would otherwise look the same as a figure that breaks it.
+  const limit = `${Number((100 * minAvailability).toFixed(8))} %`;
+  return {
+    verdict: upper < minAvailability ? 'fail' : decided,
+    summary: `${name}: at most ${formatPercent(upper)} available, limit ${limit}`,
+    explanation: `${name} was available for ${formatPercent(lower)} to ${formatPercent(upper)} of the time; the limit is ${formatPercent(minAvailability)}.`,
+    moment: outages[0] && { fromMs: outages[0].startMs, toMs: outages.at(-1)?.endMs },
+  };
+}

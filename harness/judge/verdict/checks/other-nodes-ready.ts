@@ -1,0 +1,63 @@
+// Judges whether nodes that no fault affects stay Ready.
+import { pluralize, formatVerdictTime } from '../../../util/text.ts';
+import { type RequirementVerdict, type Check, listing, pass, withDetails } from '../check.ts';
+import {
+  lastedPastNodeGrace,
+  type NotReadyNode,
+  unaffectedNodes,
+  unaffectedNodesNotReady,
+} from '../../promise/expectations/other-nodes.ts';
+import {
+  overloadRemark,
+  overloadPeriods,
+  inconclusiveIfOverloaded,
+} from '../../timeline/measurement/machine.ts';
+import { injectedFaults } from '../../timeline/scenario-view.ts';
+import { worstVerdict } from '../../result/verdict.ts';
+
+export const otherNodesReady = {
+  name: 'other-nodes-ready',
+  question: 'Did the nodes that no fault affected stay Ready?',
+  limit: 'nodes without a fault stay Ready',
+  judge(record) {
+    const nodes = unaffectedNodes(record);
+    const all = unaffectedNodesNotReady(record);
+    const lost = all.filter(({ isAlone }) => isAlone);
+    // Kubernetes waits before it marks a silent node as NotReady, so most faults are too short for this check. If the API was down for all
+    // clients, other checks judge that outage.
+    const canBeJudged = lost.length > 0 || (all.length === 0 && lastedPastNodeGrace(record));
+    if (nodes.length === 0 || !canBeJudged) return undefined;
+    const measured = { value: nodes.length - lost.length, unit: `of ${pluralize(nodes.length, 'node')}` };
+    const [first] = lost.toSorted((one, other) => one.atMs - other.atMs);
+    if (!first) return pass(`Ready all the time: ${nodes.join(', ')}.`, measured);
+    const starved = overloadPeriods(record);
+    const silence = { fromMs: first.silentFromMs, toMs: first.atMs };
+    const faultMs = injectedFaults(record)[0]?.injected.fromMs ?? first.atMs;
+    const breaches = lost.map((one): RequirementVerdict => ({
+      verdict: inconclusiveIfOverloaded('fail', starved, { fromMs: one.silentFromMs, toMs: one.atMs }),
+      subject: 'nodes',
+      summary: `${pluralize(lost.length, 'other node')} not Ready, allowed 0`,
+      explanation: `${describeLostNode(one, faultMs)}.`,
+      moment: { fromMs: one.atMs, toMs: one.readyAgainMs },
+    }));
+    return {
+      verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
+      breaches,
+      measured,
+      ...withDetails(
+        listing(lost.map((one) => describeLostNode(one, faultMs))),
+        overloadRemark(starved, silence),
+      ),
+      moment: { fromMs: first.atMs, toMs: first.readyAgainMs },
+    };
+  },
+} as const satisfies Check;
+
+function describeLostNode(
+  { node, ready, reason, atMs, readyAgainMs }: NotReadyNode,
+  faultMs: number,
+): string {
+  const why = ready === 'Unknown' ? 'its kubelet did not reach the API, but other clients did' : reason;
+  const end = readyAgainMs === undefined ? '' : `, for ${formatVerdictTime(readyAgainMs - atMs)}`;
+  return `${node} was not Ready ${formatVerdictTime(atMs - faultMs)} after the fault${end}${why === undefined ? '' : `: ${why}`}`;
+}
