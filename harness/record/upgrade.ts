@@ -1,6 +1,5 @@
 // Converts what earlier versions of holdfast stored (cluster records, journals and results) to the current format when it is read. No other
 // file has to know the old formats.
-import { z } from 'zod';
 import { CONTROL_PLANE_PODS_KEY, controlPlanePodsByReadiness } from '../domain/control-plane-pods.ts';
 import {
   type ClusterDescription,
@@ -333,42 +332,4 @@ function estimateHealingStartMs({ id, atMs }: FaultHealed, events: readonly Jour
   const hasEvidence = own.some((event) => event.type === 'fault.evidence' && event.evidence.length > 0);
   const injected = hasEvidence ? own.find((event) => event.type === 'fault.injected') : undefined;
   return Math.max(injected?.toMs ?? 0, atMs - ASSUMED_HEALING_DURATION_MS);
-}
-
-// The following code upgrades results.
-
-/** The capabilities of the probes that trends compare, by probe name. Old results have only the names. */
-const LEGACY_PROBE_CAPABILITIES = [
-  [/^api-vip-new$/, { capability: 'api', connection: 'new' }],
-  [/^api-write$/, { capability: 'api-write' }],
-  [/^(logapi|service-from)-/, { capability: 'service' }],
-] as const;
-
-/** What the upgrade reads of a result of version 1. The schema of today checks the rest, and drops the keys that it no longer has. */
-const resultVersion1Schema = z.looseObject({
-  schemaVersion: z.literal(1),
-  scenarios: z.array(
-    z.looseObject({
-      probes: z.array(z.looseObject({ name: z.string(), capability: z.string().optional() })),
-      outages: z.array(z.looseObject({ failures: z.number() })),
-      disruptions: z.array(z.unknown()).optional(),
-    }),
-  ),
-});
-
-/** Returns anything other than a result of version 1 as it is. */
-export function upgradeStoredResult(stored: unknown): unknown {
-  const { data: result } = resultVersion1Schema.safeParse(stored);
-  if (!result) return stored;
-  const scenarios = result.scenarios.map((one) => ({
-    ...one,
-    probes: one.probes.map((probe) =>
-      probe.capability
-        ? probe
-        : { ...probe, ...LEGACY_PROBE_CAPABILITIES.find(([name]) => name.test(probe.name))?.[1] },
-    ),
-    // The oldest results list only the times in which every request failed.
-    outages: one.disruptions ?? one.outages.map((outage) => ({ ...outage, samples: outage.failures })),
-  }));
-  return { ...result, schemaVersion: 2, scenarios };
 }

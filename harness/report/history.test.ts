@@ -1,9 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { describe, expect, test as base } from 'vitest';
 import { goodRun } from '../../test/fixtures/runs/good-run.ts';
-import { reportOf } from '../../test/fixtures/runs/record-of.ts';
+import { reportOf, reportOfText } from '../../test/fixtures/runs/record-of.ts';
+import { caseText } from '../../test/no-lab/journals/stored.ts';
 import { UsageError } from '../util/errors.ts';
 import { readRunHistory } from './history.ts';
 import { toTrendRun } from './trend/measures.ts';
@@ -37,6 +39,18 @@ describe('readRunHistory', () => {
       expect.stringMatching(/^20260204-020000-0004: .* cannot be read: /),
       expect.stringMatching(/^20260205-020000-0005: .* is not a valid result: run: /),
     ]);
+  });
+
+  test('a result of version 1 has the outages and measures that its journal has today', ({ reports }) => {
+    const stored = gunzipSync(
+      readFileSync(join(import.meta.dirname, '../../test/fixtures/stored/result-1.json.gz')),
+    );
+    write(reports, '20260201-020000-0001', stored.toString());
+    const { results, unreadable } = readRunHistory(reports);
+    const { result } = reportOfText(caseText('haproxy-checks-every-10s'));
+    expect(unreadable).toEqual([]);
+    expect(results[0]?.scenarios[0]?.outages).toEqual(result.scenarios[0]?.outages);
+    expect(results.map(toTrendRun)).toEqual([toTrendRun(result)]);
   });
 
   test('older results, which only name their probes, give the same measures, except for reads', ({

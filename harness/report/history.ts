@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type RunResultFile, runResultSchema } from '../judge/result/result.ts';
-import { upgradeStoredResult } from '../record/upgrade.ts';
+import { upgradeStoredResult } from '../judge/result/upgrade.ts';
 import { asError, UsageError } from '../util/errors.ts';
 
 /** A run ID is the start time followed by random hex digits, so run IDs sort by time. */

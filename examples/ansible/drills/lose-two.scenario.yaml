@@ -5,4 +5,4 @@ faults:
     target: [cp-2, cp-3]
     repair: [ansible-playbook ops/recover.yml]
 after: [ansible-playbook ops/rejoin.yml]
-limits: [api-access outage 5m, data loss 60s]
+limits: [recovery 5m, data loss 60s]

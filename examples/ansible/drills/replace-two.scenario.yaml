@@ -7,4 +7,4 @@ faults:
     repair:
       - ansible-playbook ops/recover.yml -e first_node=cp-3
       - ansible-playbook ops/rejoin.yml -e first_node=cp-3
-limits: [api-access outage 5m, data loss 60s]
+limits: [recovery 5m, data loss 60s]

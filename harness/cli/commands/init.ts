@@ -3,7 +3,7 @@ import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import { proposeForRepository } from '../../advise/proposal/init.ts';
 import { renderProposal } from '../../advise/proposal/render.ts';
 import { FILL_IN } from '../../config/open-values.ts';

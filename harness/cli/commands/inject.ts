@@ -1,6 +1,6 @@
 // holdfast inject: injects one fault into a running testbed. Before that, it records how to undo the fault and installs the undo script on
 // the hosts.
-import { type Command, Option } from 'commander';
+import type { Command } from 'commander';
 import type { Evidence } from '../../record/events.ts';
 import { injectSingleFault, type InjectionOutcome, previewInjection } from '../../run/inject.ts';
 import { INJECT_OPTIONS } from '../../run/options/inject-options.ts';
@@ -9,7 +9,7 @@ import { UsageError } from '../../util/errors.ts';
 import { runInterruptibly } from '../../util/processes/interruptible.ts';
 import { TerminalProgress } from '../../util/terminal-progress.ts';
 import { formatDuration } from '../../util/text.ts';
-import { addFlags, flagParser, jsonFlag, requestFromFlags } from '../flags/options.ts';
+import { addFlags, jsonFlag, requestFromFlags } from '../flags/options.ts';
 import { printResult, printText, type ProgressFlags } from '../terminal/outputs.ts';
 import { terminalProgressHooks } from '../terminal/terminal-view.ts';
 

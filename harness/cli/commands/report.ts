@@ -3,7 +3,7 @@ import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Command, Option } from 'commander';
 import { backUpResultIfVerdictChanged } from '../../report/former-result.ts';
-import { readResult, RUN_ID_PATTERN } from '../../report/history.ts';
+import { RUN_ID_PATTERN } from '../../report/history.ts';
 import { buildPageAssets } from '../../report/page-assets.ts';
 import { cleanupFailureLines } from '../../report/reporters/digest.ts';
 import { REPORTERS } from '../../report/reporters/index.ts';

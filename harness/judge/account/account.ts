@@ -24,6 +24,7 @@ import { clientsOfColumn, worstImpact } from './failures.ts';
 import { faultSetsOf } from '../timeline/fault-sets.ts';
 import { failoverOf, failureLabel, isSingleFailure } from '../timeline/fault-labels.ts';
 import type { ClientImpact, FaultSetImpact } from '../result/impact.ts';
+import { lossOf } from './losses.ts';
 
 /** @param result the scenario's checks, violations and acceptances, from which each outcome follows */
 export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult): FaultSetImpact[] {
@@ -46,7 +47,7 @@ export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult):
       repairMs: [set.repairMs].find(Number.isFinite),
       outcome: outcome === 'expected' && isSingleFailure(losses) ? 'weakness' : outcome,
       because,
-      clients,
+      clients: clients.map((one) => (one.outage ? { ...one, cost: lossOf(one, set).cost } : one)),
       twoHoldersMs: totalSpanMs(clipSpans(split, time)) || undefined,
       violations: violations.flatMap((one, place) => (deciding.includes(one) ? place : [])),
     };

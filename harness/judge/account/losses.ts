@@ -11,7 +11,7 @@ export interface Loss {
 /** Bounds that differ by more than this are too far apart for the lower one to stand for the outage. */
 const MAX_HIDDEN_UNCERTAINTY_MS = 2000;
 
-export function lossOf(client: ClientImpact, { repairMs }: FaultSetImpact): Loss {
+export function lossOf(client: ClientImpact, { repairMs }: Pick<FaultSetImpact, 'repairMs'>): Loss {
   const { outage, outcome } = client;
   // The repair comes soon after the user's limit, and holdfast cannot know whether the application would have recovered later.
   if (

@@ -173,7 +173,11 @@ function mainClient(
         clients.filter((one) => one.outcome === 'undecided' && one.outage && outcome === 'unclear'),
       );
   if (decisive) {
-    const isApi = summaryColumnOf(decisive.capability, scenario) === 'api';
+    const isAsLong =
+      (api?.outage?.lowerMs ?? 0) + SIGNIFICANT_OUTAGE_DIFF_MS > (decisive.outage?.lowerMs ?? 0);
+    const isApi =
+      summaryColumnOf(decisive.capability, scenario) === 'api' ||
+      (decisive.capability === 'api-watch' && isAsLong);
     return isApi && api?.outcome === decisive.outcome ? api : decisive;
   }
   const own = worstOwnClient(clients);

@@ -26,7 +26,7 @@ export interface WorstLosses {
 }
 
 export function worstLossesOf(trials: readonly Trial[]): WorstLosses {
-  const ofAllClients = trials.flatMap(lossesOfTrial).toSorted(byLossSeverity);
+  const ofAllClients = [...trials, ...unlistedTrials(trials)].flatMap(lossesOfTrial).toSorted(byLossSeverity);
   const all = ofAllClients.filter((one) => !isBeneathApplication(one));
   const [worst] = all;
   const ended = all.find((one) => !one.isLasting);
@@ -44,6 +44,24 @@ export function worstLossesOf(trials: readonly Trial[]): WorstLosses {
     .filter(({ ms }) => ms >= NOTABLE_OVERLAP_MS)
     .toSorted((one, other) => other.ms - one.ms);
   return { worst, ended, main, beneath: ofAllClients.find(isBeneathApplication), others, twoHolders };
+}
+
+/** The rows of a failed scenario have only the faults that are the reason. What its other faults cost still counts. */
+function unlistedTrials(trials: readonly Trial[]): Trial[] {
+  const listed = new Set(trials.map(({ set }) => set));
+  const failed = new Set(trials.flatMap(({ scenario }) => (scenario.verdict === 'fail' ? scenario : [])));
+  return [...failed].flatMap((scenario) =>
+    (scenario.impact ?? [])
+      .filter((set) => set.faults.length > 0 && !listed.has(set))
+      .map((set) => ({
+        scenario,
+        set,
+        label: set.label,
+        result: 'unclear',
+        because: undefined,
+        violations: [],
+      })),
+  );
 }
 
 function lossesOfTrial(trial: Trial): TrialLoss[] {

@@ -117,6 +117,7 @@ const clientImpactSchema = failureCostSchema
       .optional()
       .describe('your limit for an outage of this client; absent without one'),
     outage: clientOutageSchema.optional().describe('the worst outage; absent without any'),
+    cost: failureCostSchema.optional().describe('that outage as reports word it'),
     outcome: z
       .enum(CLIENT_OUTCOMES)
       .describe(

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { exitCodeOf, runResultSchema } from './result.ts';
 import { VERDICTS } from './verdict.ts';
 
-const SCHEMA = join(import.meta.dirname, '../../docs/result.schema.json');
+const SCHEMA = join(import.meta.dirname, '../../../docs/result.schema.json');
 
 test('docs/result.schema.json is up to date (update it with: npx vitest run --project unit harness/judge/result -u)', async () => {
   const config = await resolveConfig(SCHEMA);

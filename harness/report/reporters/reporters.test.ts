@@ -7,7 +7,7 @@ import type { JournalEvent } from '../../record/events.ts';
 import type { RunReport } from '../report.ts';
 import { REPORTERS } from './index.ts';
 import { renderJunitXml } from './junit.ts';
-import { renderReportMarkdown } from './markdown.ts';
+import { renderReportMarkdown, renderToleranceMarkdown } from './markdown.ts';
 import { renderTerminal } from './terminal.ts';
 
 const ASSETS = { script: '', style: '' };
@@ -145,11 +145,11 @@ describe('report.md', () => {
     expect(text).toContain('````text\nbroken | <script>');
   });
 
-  test('starts with one line per scenario if there are several', () => {
-    const text = renderReportMarkdown(judged(repeated(goodRun())));
+  test('has a section for each scenario, and tolerance.md a line', () => {
+    const report = judged(repeated(goodRun()));
     const row = /^\| power-off-vip-holder.* \| \*\*pass\*\* \| \*\*clean\*\* \| 3\.5 s \[≤ 3\.9 s\] \|/gm;
-    expect(text.match(row)).toHaveLength(2);
-    expect(text).toContain('<summary>power-off-vip-holder (2): pass<');
+    expect(renderToleranceMarkdown(report).match(row)).toHaveLength(2);
+    expect(renderReportMarkdown(report)).toContain('<summary>power-off-vip-holder (2): pass<');
   });
 
   test('shows the limit of the user if it is stricter than the design', () => {

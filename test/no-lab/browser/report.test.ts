@@ -6,7 +6,6 @@ import { BAD_RUNS } from '../../fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
 import { reportOf } from '../../fixtures/runs/record-of.ts';
 import type { JournalEvent } from '../../../harness/record/events.ts';
-import { renderIndexPage } from '../../../harness/report/trend/index-page.ts';
 import { overflowOf, saveScreenshot, test } from './pages.ts';
 
 const good = reportOf(goodRun());
@@ -94,6 +93,7 @@ describe('report.html from disk', () => {
       await page.mouse.down();
       await page.mouse.move(box.x + 700, box.y + 60, { steps: 5 });
       expect(await page.locator('.readout').textContent()).toMatch(/^[+−][\d.]+ s · /);
+      expect((await page.locator('.selection').boundingBox())?.width).toBeCloseTo(300, -1);
       await page.mouse.up();
       expect(await ticks()).not.toEqual(whole);
       await page.close();
@@ -161,6 +161,29 @@ describe('report.html from disk', () => {
     await page.close();
   });
 
+  test('prints the whole timeline, with each mark at its time', async ({ open }) => {
+    const { page } = await open(good);
+    await scrollToChart(page);
+    const measure = () =>
+      page.locator('.timeline svg').evaluate((svg) => {
+        const { left, width, right } = svg.getBoundingClientRect();
+        const marks = [...svg.querySelectorAll('rect')].map((one) => one.getBoundingClientRect());
+        return {
+          right,
+          places: marks.filter((one) => one.width > 0).map((one) => (one.left - left) / width),
+        };
+      });
+    const onScreen = await measure();
+    await page.emulateMedia({ media: 'print' });
+    // A4 without its margins.
+    await page.setViewportSize({ width: 718, height: 1000 });
+    const onPaper = await measure();
+    expect(onScreen.places.length).toBeGreaterThan(4);
+    expect(onPaper.right).toBeLessThanOrEqual(718);
+    expect(onPaper.places).toEqual(onScreen.places.map((place) => expect.closeTo(place, 2)));
+    await page.close();
+  });
+
   test('prints what is open, with its chart', { tags: ['night'] }, async ({ open }) => {
     const { page } = await open(reportOf(badRun('the API never came back')));
     await page.evaluate(() => {
@@ -172,16 +195,4 @@ describe('report.html from disk', () => {
     expect((await page.pdf()).length).toBeGreaterThan(20_000);
     await page.close();
   });
-});
-
-test('the index of all runs can be filtered by verdict', async ({ browser }) => {
-  const page = await browser.newPage();
-  const bad = reportOf(badRun('the API never came back'));
-  await page.setContent(renderIndexPage([good.result, bad.result], { style: '', unreadable: [] }));
-  await page.getByText('All runs').click();
-  const runs = page.locator('#runs tbody tr:visible');
-  expect(await runs.count()).toBe(2);
-  await page.getByLabel('verdict').selectOption('fail');
-  expect(await runs.locator('.verdict').allTextContents()).toEqual(['fail']);
-  await page.close();
 });

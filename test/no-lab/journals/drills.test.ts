@@ -39,6 +39,8 @@ test.each([
   [['api-access outage 2m', 'data loss 4s'], 'fail', 'backup-too-old'],
   [['api-access outage 2m'], 'fail', 'backup-too-old'],
   [['api-access outage 10s', 'data loss 10s'], 'fail', undefined],
+  [['recovery 5m', 'data loss 10s'], 'pass', undefined],
+  [['recovery 10s', 'data loss 10s'], 'fail', undefined],
 ])('with the limits %j, a restore that loses 5 s gives %s', (limits, ...answer) => {
   expect(answerOf(judgeScenario(withLimits(recordOf('restore-all'), ...limits)))).toEqual(answer);
 });

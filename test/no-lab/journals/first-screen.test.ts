@@ -25,9 +25,7 @@ test('a failed night fits one screen, with verdict, remedy and the next step', (
   const text = brief(gunzipSync(readFileSync(NIGHT)).toString());
   const height = text.split('\n').reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / 120)), 0);
   expect(height).toBeLessThan(40);
-  expect(text).toMatch(
-    /^\nFAIL Losing a standby node [^]*→ Set .*election-timeout[^]*\nUnclear [^]*To run it again: /,
-  );
+  expect(text).toMatch(/^\nFAIL Losing a standby node [^]*→ Set .*election-timeout[^]*To run it again: /);
   expect(text.match(/^Fails /gm), 'one row for each failure').toHaveLength(7);
   expect(text, 'the longest outages are in their rows').toMatch(
     /^Fails +Active node: isolated +API down for 20 s/m,
@@ -149,4 +147,13 @@ test.each([
     toTrendRun(reportOfRecord(before).result),
   ]);
   expect(regressions.flatMap(({ measure }) => measure ?? [])).toEqual(measures);
+});
+
+test('a run that is killed during a fault says nothing about the repair', () => {
+  const record = caseRecord('keepalived-without-check');
+  const faultMs = record.events.find(({ type }) => type === 'fault.injected')?.atMs ?? NaN;
+  const events = record.events.filter(({ atMs }) => atMs < faultMs + 16_000);
+  const text = renderTerminal(reportOfRecord({ ...record, events, finished: undefined }), { isBrief: true });
+  expect(text).toMatch(/^FAIL .* down for at least 1\d s, until the run ended/m);
+  expect(text).not.toMatch(/the repair|no recovery/);
 });

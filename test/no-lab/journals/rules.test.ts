@@ -16,12 +16,12 @@ function digestOf(value: unknown): string {
 
 function judged(record: ScenarioRecord): string {
   const result = judgeScenario(record);
-  const { name, verdict, checks, promises = [], violations = [], disruptions = [] } = result;
+  const { name, verdict, checks, promises = [], violations = [], outages } = result;
   const proofs = result.watched ? [] : CAUSES.flatMap((cause) => cause.prove(record, result) ?? []);
   const parts = {
     checks: checks.map((one) => [one.name, one.verdict]),
     limits: promises.map((one) => [one.kind, one.withinMs, one.longestMs, one.totalMs, one.verdict]),
-    outages: disruptions.map((one) => [one.lowerMs, one.upperMs, one.failures]),
+    outages: outages.map((one) => [one.lowerMs, one.upperMs, one.failures]),
     causes: [proofs.map(proofSpan), violations.map((one) => one.causes)],
   };
   return [name, verdict, ...Object.entries(parts).map(([part, value]) => `${part} ${digestOf(value)}`)].join(

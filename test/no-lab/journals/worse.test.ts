@@ -12,6 +12,7 @@ import { VERDICTS } from '../../../harness/judge/result/verdict.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
 import { weakness } from '../../support/verdicts.ts';
+import { expectFiguresFromResult, expectPassWithinLimits, expectNoMilderScreen } from './honest-screen.ts';
 import { allJournals, reportOfRecord, scenariosOfJournal } from './stored.ts';
 import { type Harm, harms, withLimit, type Worsened, worsened } from './worsen.ts';
 
@@ -62,7 +63,10 @@ function expectNoBetter(journal: string): void {
       let record = scenarios[index] as ScenarioRecord;
       if (subject) record = withLimit(record, `${subject} outage ${LIMIT_MS}ms`);
       if (accept) record = accepting(record, accept.upTo, accept.overLimits);
-      let before = judgeScenario(record);
+      let earlier = reportOfRecord(record);
+      let [before = judgeScenario(record)] = earlier.result.scenarios;
+      expectFiguresFromResult(earlier);
+      expectPassWithinLimits(earlier);
       for (const harm of steps) {
         const worse = worsened(record, harm);
         const report = reportOfRecord(worse.record);
@@ -77,7 +81,10 @@ function expectNoBetter(journal: string): void {
         expectDataFirst(harm, worse, after, screen);
         if (subject === 'api' || subject === 'api-access') expectLimitBroken(harm, worse, after);
         if (!accept) expectLongestShown(after, screen);
-        [record, before] = [worse.record, after];
+        expectFiguresFromResult(report);
+        expectPassWithinLimits(report);
+        if (lastingVerdict(before) === before.verdict) expectNoMilderScreen(earlier, report);
+        [record, before, earlier] = [worse.record, after, report];
       }
     },
   );

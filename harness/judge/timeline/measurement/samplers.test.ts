@@ -7,7 +7,7 @@ import type { ScenarioRecord } from '../../../record/events.ts';
 import { enoughSamples } from '../../verdict/checks/enough-samples.ts';
 
 const JOURNAL = new URL(
-  '../../../test/fixtures/runs/cases/node-boots-during-other-faults.jsonl.gz',
+  '../../../../test/fixtures/runs/cases/node-boots-during-other-faults.jsonl.gz',
   import.meta.url,
 );
 

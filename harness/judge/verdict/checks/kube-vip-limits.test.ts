@@ -7,7 +7,7 @@ import type { ScenarioRecord } from '../../../record/events.ts';
 import { outcomeAsExpected } from './outcome-as-expected.ts';
 import { vipMovedWithinBudget } from './vip-moved-within-budget.ts';
 
-const file = new URL('../../../test/fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz', import.meta.url);
+const file = new URL('../../../../test/fixtures/runs/recorded/v1.34.3-kube-vip.jsonl.gz', import.meta.url);
 const { scenarios } = parseRun(gunzipSync(readFileSync(file)).toString('utf8'));
 
 /** The scenario as it would be with another duration of the lease. */

@@ -106,7 +106,7 @@ function describeHarm(trial: Trial, facts: RunFacts, hasLimit = true): string {
 
 function describeEffect(
   { client, cost }: Loss,
-  { set, violations: [gravest] }: Trial,
+  { set, lasting, violations: [gravest] }: Trial,
   limitMs?: number,
 ): string {
   const { kind, failedShare } = cost;
@@ -118,7 +118,8 @@ function describeEffect(
   const isLateReturn = (gravest?.moment?.fromMs ?? -Infinity) >= (set?.repairMs ?? Infinity);
   if (kind === 'until repair' && isLateReturn && cost.lowerMs > 0)
     return `${effect} during the fault, and for ${plainTime(cost.lowerMs)} after the repair`;
-  if (kind !== 'no recovery' && neededRepair({ client, cost })) return `${effect} until someone repairs it`;
+  if (kind !== 'no recovery' && !lasting && neededRepair({ client, cost }))
+    return `${effect} until someone repairs it`;
   return `${effect} ${describeDuration(client, cost, limitMs)}`;
 }
 

@@ -35,7 +35,7 @@ test('the remedy of every finding on a running cluster is followed, or the reaso
   expect(new Set(ids.filter((id) => !TRIED.includes(id)))).toEqual(new Set(Object.keys(NOT_HERE)));
 });
 
-const CAUSES = rulesIn('causes').flatMap((rule) => {
+const CAUSES = rulesIn('verdict/causes').flatMap((rule) => {
   const [, name] = /Cause = \{\s+name: '([\w-]+)'/.exec(rule) ?? [];
   return name === undefined ? [] : { name, rule };
 });
