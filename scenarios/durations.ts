@@ -22,6 +22,8 @@ export const SCENARIO_SECONDS: Readonly<Record<string, number>> = {
   'flap-vip-holder-link': 57,
   'power-off-vip-holder': 46,
   'vip-holder-stays-off': 84,
+  'power-off-each-host': 185,
+  'stop-balancer-on-each-holder': 64,
   'every-master-takes-over': 71,
   'power-off-master2': 33,
   'power-off-two-masters': 43,

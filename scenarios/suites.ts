@@ -93,8 +93,10 @@ const MAINTENANCE = [
 const NIGHTLY = [
   ...REFERENCE,
   'stop-balancer-on-vip-holder',
+  'stop-balancer-on-each-holder',
   'hang-balancer-on-vip-holder',
   'vip-holder-stays-off',
+  'power-off-each-host',
   'every-master-takes-over',
   'worst-phase',
   'soak',

@@ -48,6 +48,7 @@ export function loadDesigns(
   if (unbuilt) throw new HoldfastError(`${unbuilt.name}: ${UNBUILT_TEXT}`, { hint: UNBUILT_HINT });
   for (const { file, what } of files.others) note(`left out ${file}: ${what}`);
   for (const { problem } of files.unread) note(`left out ${problem}`);
+  if (files.unreadScripts.length > 0) note(`left out ${pluralize(files.unreadScripts.length, 'script')}`);
   if (files.ignored > 0) note(`left out ${pluralize(files.ignored, 'unrelated file')}`);
   if (topologies.length === 0 && kubeVip.length > 0)
     note(

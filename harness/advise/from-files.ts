@@ -6,8 +6,8 @@ import { type KeepalivedConfFile, readKeepalivedConfFiles } from '../config/keep
 import { createLocalFileReaders } from '../config/keepalived/keepalived-scripts.ts';
 import { vipFromSettings } from '../config/kube-vip/settings.ts';
 import { isPlaceholderValue } from '../config/placeholders.ts';
-import { clusterFactsOfDistribution } from '../lint/cluster-facts.ts';
-import { isReadCompletely } from '../domain/balancer.ts';
+import { clusterFactsOfDistribution, isApiserverUnchecked } from '../lint/cluster-facts.ts';
+import { isReadCompletely, servesOtherHosts } from '../domain/balancer.ts';
 import { vipCandidateHosts } from '../domain/description.ts';
 import type { KnownClusterFacts } from '../domain/snapshot.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
@@ -52,10 +52,19 @@ function clusterFactsFromFiles(
     ...vrrp.flatMap(({ virtualAddresses }) => virtualAddresses.map((one) => one.replace(/\/.*/, ''))),
     ...kubeVip.flatMap(({ settings }) => vipFromSettings(settings) ?? []),
   ];
+  const apiPort = installers.find((one) => one.apiPort)?.apiPort;
+  const backends = findApiBackends(balancers).map(({ backend }) => backend);
   return {
     ...defaults,
     electionMs: installers.find(({ electionMs }) => electionMs)?.electionMs ?? defaults.electionMs,
-    apiPort: installers.find(({ apiPort }) => apiPort)?.apiPort,
+    apiPort,
+    balancerPort: backends.flatMap(({ frontends }) => frontends).find(servesOtherHosts)?.ports[0],
+    isApiserverUnchecked: isApiserverUnchecked(vrrp, apiPort),
+    apiserverAddresses: backends
+      .filter(({ servers }) => servers.length > 1)
+      .flatMap(({ servers }) =>
+        servers.flatMap(({ address, mayBeSeveral }) => (mayBeSeveral ? [] : address)),
+      ),
     balancerPorts: portsOfApiBalancers(balancers),
     vips: vips.filter((vip) => !isPlaceholderValue(vip)),
     holderAddresses: [

@@ -35,7 +35,7 @@ import { pluralize } from '../util/text.ts';
 import { awaitsProvision } from '../domain/topology/provision.ts';
 import { UNBUILT_HINT, UNBUILT_TEXT } from './built-lab.ts';
 import { keepalivedConfsIn, snapshotOfFiles } from './from-files.ts';
-import { type LintReport, toReportedFindings } from './lint-report.ts';
+import { type LintReport, type LintSettings, toReportedFindings } from './lint-report.ts';
 import { separateClusters } from './separate-clusters.ts';
 
 const MAX_NAMES_IN_SUBJECT = 8;
@@ -44,9 +44,15 @@ const MAX_NAMES_IN_SUBJECT = 8;
  * Lints each topology separately, and the other files in four groups: keepalived with its load balancers, kube-vip, k0s, and other
  * installers. Each group also uses the facts about the cluster that the other groups provide.
  * @param names files, folders and built-in topologies
+ * @param limits such as "api-access outage 15s"; without one on api-access, the default applies
  * @throws UsageError if a named file or topology cannot be read, or if no file is relevant
  */
-export function lint(names: readonly string[], accept: readonly AcceptedFinding[] = []): LintReport[] {
+export function lint(
+  names: readonly string[],
+  accept: readonly AcceptedFinding[] = [],
+  limits: readonly string[] = [],
+): LintReport[] {
+  const settings = { accept, limits };
   const files = readClusterFiles(names);
   const [folder = ''] = names;
   const clusters = names.length === 1 && isFolder(folder) ? separateClusters(files, folder) : [files];
@@ -54,9 +60,9 @@ export function lint(names: readonly string[], accept: readonly AcceptedFinding[
     ...files.topologies.map(({ name, topology }) =>
       awaitsProvision(topology)
         ? reportOfUnbuilt(name, files.names.length === files.topologies.length)
-        : buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], accept),
+        : buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], settings),
     ),
-    ...clusters.flatMap((one) => lintFilesOfCluster(one, names, accept)),
+    ...clusters.flatMap((one) => lintFilesOfCluster(one, names, settings)),
     ...reportsOfUnreadFiles(files, names),
   ];
   return reports.map((one, index) =>
@@ -73,7 +79,7 @@ function reportOfUnbuilt(name: string, isAlone: boolean): LintReport {
 function lintFilesOfCluster(
   files: ClusterFiles,
   given: readonly string[],
-  accept: readonly AcceptedFinding[],
+  settings: LintSettings,
 ): LintReport[] {
   const { known, vrrp, keepalivedFiles, balancers, kubeVip, k0s, installers } = snapshotOfFiles(files);
   const report = (
@@ -83,7 +89,7 @@ function lintFilesOfCluster(
   ): LintReport[] => {
     const paths = new Set(own.map(({ file }) => file));
     const names = files.names.filter((name) => paths.has(name));
-    return names.length === 0 ? [] : [buildLintReport(names, [...more, applyRules(snapshot)], accept)];
+    return names.length === 0 ? [] : [buildLintReport(names, [...more, applyRules(snapshot)], settings)];
   };
   const coverage = keepalivedConfsIn(files).map((conf) => keepalivedConfCoverage(conf, files.scripts, known));
   const read = coverage.flatMap((one) => one.files ?? []).map((file) => resolve(file));
@@ -138,7 +144,7 @@ export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
   const keepalived = readKeepalivedConfFiles(confs);
   const { findings, checked, notChecked } = applyRules({
     design,
-    known: clusterFactsOfTopology(design),
+    known: clusterFactsOfTopology(design, keepalived.vrrp),
     ...(confs.length > 0 && keepalived),
     balancers: userApiBalancers(design),
     ...sectionsOnlyInUserFiles(design),
@@ -175,11 +181,20 @@ export function lintTopologyAndFiles(design: DescribedTopology): RuleSetResult {
 }
 
 /** Adds what concerns all the files: named files of unknown kinds, the number of ignored files, and the number of clusters. */
-function withOtherFiles(report: LintReport, { others, ignored }: ClusterFiles, clusters: number): LintReport {
+function withOtherFiles(
+  report: LintReport,
+  { others, unreadScripts, ignored }: ClusterFiles,
+  clusters: number,
+): LintReport {
+  const scripts = `${formatSubject(unreadScripts)}: lint does not read scripts; a lab or a drill runs them`;
   const unrelated = [...(report.unrelated ?? []), ...others.map(({ file }) => file)];
   return {
     ...report,
-    notChecked: [...report.notChecked, ...others.map(({ file, what }) => `${file}: ${what}`)],
+    notChecked: [
+      ...report.notChecked,
+      ...others.map(({ file, what }) => `${file}: ${what}`),
+      ...(unreadScripts.length > 0 ? [scripts] : []),
+    ],
     ...(unrelated.length > 0 && { unrelated }),
     ...(ignored > 0 && { ignoredFiles: ignored }),
     ...(clusters > 1 && { separateGroups: clusters }),
@@ -189,7 +204,7 @@ function withOtherFiles(report: LintReport, { others, ignored }: ClusterFiles, c
 function buildLintReport(
   names: readonly string[],
   readings: readonly Partial<RuleSetResult>[],
-  accept: readonly AcceptedFinding[],
+  settings: LintSettings,
 ): LintReport {
   const { files, findings, checked, notChecked } = mergeRuleSetResults(
     readings.map((one) => ({ findings: [], ...one })),
@@ -200,7 +215,7 @@ function buildLintReport(
   const unused = unrelated.filter((name) => !gaps.some((gap) => gap.includes(name)));
   return {
     subject: formatSubject(names),
-    findings: toReportedFindings(findings, accept),
+    findings: toReportedFindings(findings, settings),
     checked: [...new Set(checked)],
     notChecked: [...gaps, ...unused.map((name) => `${name}: no other file uses it`)],
     ...(unrelated.length > 0 && { unrelated }),

@@ -15,11 +15,13 @@ import {
   markAcceptedFindings,
   isOpenFinding,
   isAcceptedBy,
+  judgedByLimit,
   type LintFinding,
   locationsOf,
 } from '../domain/finding.ts';
 import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
+import { singleFailureLimitMs } from '../judge/promise/limits.ts';
 import { groupBy } from '../util/grouped.ts';
 
 export interface LintReport extends Partial<SurvivalAnswer> {
@@ -58,6 +60,7 @@ export interface ReportedFinding extends LintFinding {
 export function lintSnapshot(
   snapshot: SnapshotWithDesign,
   accept: readonly AcceptedFinding[] = [],
+  limits: readonly string[] = [],
 ): LintReport {
   const applied = applyRules(snapshot);
   const down = downHosts(snapshot);
@@ -70,7 +73,7 @@ export function lintSnapshot(
     subject: snapshot.design.name,
     ...assessSurvival(snapshot, applied),
     ...(pods && { workloads: singleNodeWorkloadsByHost(pods) }),
-    findings: toReportedFindings(applied.findings, accept),
+    findings: toReportedFindings(applied.findings, { accept, limits }),
     checked: applied.checked.toSorted(),
     notChecked: [...new Set(texts(false))].sort(),
     needsAccess: [...new Set([...texts(true), ...applied.notChecked])].sort(),
@@ -87,12 +90,18 @@ function singleNodeWorkloadsByHost(pods: ClusterPods): NonNullable<LintReport['w
     .sort((one, other) => other.stops.length - one.stops.length || one.host.localeCompare(other.host));
 }
 
-/** Marks the findings that holdfast.yaml accepts, and lists what is broken now first. */
+/** What holdfast.yaml says about findings. */
+export interface LintSettings {
+  readonly accept: readonly AcceptedFinding[];
+  readonly limits: readonly string[];
+}
+
+/** Applies the limit, marks the findings that holdfast.yaml accepts, and lists what is broken now first. */
 export function toReportedFindings(
   findings: readonly LintFinding[],
-  accept: readonly AcceptedFinding[],
+  { accept, limits }: LintSettings,
 ): readonly ReportedFinding[] {
-  const all = markAcceptedFindings(findings, accept);
+  const all = markAcceptedFindings(judgedByLimit(findings, singleFailureLimitMs(limits)), accept);
   const isUrgent = (one: ReportedFinding): boolean => one.accepted === undefined && isBrokenNow(one);
   return [...all.filter(isUrgent), ...all.filter((one) => !isUrgent(one))];
 }

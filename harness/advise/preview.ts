@@ -3,8 +3,9 @@ import { describeIgnoredPaths } from '../config/lab-files/commands.ts';
 import { awaitsProvision } from '../domain/topology/provision.ts';
 import { readManifests } from '../config/manifests.ts';
 import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
+import { defaultLimitFor } from '../judge/promise/limits.ts';
 import { describeLoad } from '../measure/load/levels.ts';
-import { type Defect, isOpenFinding, type LintFinding, markAcceptedFindings } from '../domain/finding.ts';
+import { type Defect, isOpenFinding, type LintFinding } from '../domain/finding.ts';
 import type { Design } from '../domain/topology/settings.ts';
 import { unreadClusterState } from '../domain/snapshot.ts';
 import { withDefaultHooks, type CallerHooks } from '../run/caller.ts';
@@ -21,6 +22,7 @@ import { effectiveAbortConditions, needsConsent } from '../scenario/safety/polic
 import { asError } from '../util/errors.ts';
 import { estimateRunDuration, type RunDuration } from './duration.ts';
 import { lintTopologyAndFiles } from './lint-files.ts';
+import { toReportedFindings } from './lint-report.ts';
 import {
   designOf,
   type OpenConnectionsWait,
@@ -45,6 +47,8 @@ export interface RunPreview {
   readonly load?: string;
   /** Descriptions of the limits that apply to every scenario. */
   readonly limits: readonly string[];
+  /** Set if you have set no limit on api-access, so that the default applies. */
+  readonly defaultLimit?: string | undefined;
   /** The path of the settings file that applies. */
   readonly settings?: string;
   /** How clients reach the API, if the design has no VIP. */
@@ -159,6 +163,7 @@ async function buildRunPreview(
     ),
     ...(load !== undefined && { load: describeLoad(load) }),
     limits,
+    defaultLimit: previews.some(({ isDrill }) => !isDrill) ? defaultLimitFor(topology, limits) : undefined,
     ...(request.settingsOfRun && { settings: request.settingsOfRun.file }),
     duration,
     endpoint: describeEndpointWithoutVip(topology),
@@ -171,10 +176,10 @@ async function buildRunPreview(
     ...(owners !== undefined && { owners }),
     ...(request.topology.userFiles &&
       design && {
-        findings: markAcceptedFindings(
-          lintTopologyAndFiles(request.topology).findings,
-          request.acceptFindings ?? [],
-        ).filter(isOpenFinding),
+        findings: toReportedFindings(lintTopologyAndFiles(request.topology).findings, {
+          accept: request.acceptFindings ?? [],
+          limits,
+        }).filter(isOpenFinding),
       }),
     selection: [...selection, ...(provision && !request.lab ? describeIgnoredPaths(provision) : [])],
   };

@@ -8,6 +8,7 @@ import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { UsageError } from '../util/errors.ts';
 import { pluralize } from '../util/text.ts';
 import { yamlInHereDocuments } from './embedded-files.ts';
+import { findApiBalancer } from './haproxy/balancer.ts';
 import { parseEtcdStartScript, parseInstallerFile } from './installers.ts';
 import { parseK0sConfigs } from './k0s-config.ts';
 import { stripTemplateExtension } from './keepalived/keepalived-scripts.ts';
@@ -46,6 +47,8 @@ export interface ClusterFiles {
   /** The files that the user named, but that are of no kind that holdfast checks. */
   readonly others: readonly (UnsupportedFile & { readonly file: string })[];
   readonly unread: readonly UnreadFile[];
+  /** The scripts in folders that neither write a known configuration nor are checks of keepalived. */
+  readonly unreadScripts: readonly string[];
   /** The number of files in folders that have nothing to do with the control plane. */
   readonly ignored: number;
 }
@@ -82,7 +85,7 @@ export function readClusterFiles(given: readonly string[]): ClusterFiles {
   const topologies = inputs.names.flatMap((name) =>
     inputs.isBuiltInTopology(name)
       ? { name, topology: loadTopology(name).topology }
-      : readTopology(inputs, isRead(name) ? undefined : parsed.get(name)),
+      : readTopology(inputs, isRead(name) ? undefined : parsed.get(name), balancers),
   );
   const known = new Set([...checks.map(({ file }) => file), ...topologies.map(({ name }) => name)]);
   const rest = new Set(inputs.names.filter((file) => !isRead(file) && !known.has(file)));
@@ -95,10 +98,11 @@ export function readClusterFiles(given: readonly string[]): ClusterFiles {
   const { names, unread } = inputs;
   for (const { file } of unread) rest.delete(file);
   const others = files.filter(isOther).map((one) => describeOther(one, yaml));
-  const ignored = rest.size - others.length;
+  const unreadScripts = scripts.flatMap((one) => (rest.has(one.file) && !one.isNamed ? one.file : []));
+  const ignored = rest.size - others.length - unreadScripts.length;
   if (programsRead.size + topologies.length + unread.length === 0)
-    throw noUsableFileError(given, others, ignored);
-  return { ...read, names, topologies, scripts: checks, others, unread, ignored };
+    throw noUsableFileError(given, others, rest.size - others.length);
+  return { ...read, names, topologies, scripts: checks, others, unread, unreadScripts, ignored };
 }
 
 function loadFiles(inputs: InputFiles): LoadedFiles {
@@ -176,7 +180,11 @@ function programsByFile(
   return byFile;
 }
 
-function readTopology(inputs: InputFiles, yaml: YamlFile | undefined): ClusterFiles['topologies'] {
+function readTopology(
+  inputs: InputFiles,
+  yaml: YamlFile | undefined,
+  balancers: readonly BalancerFile[],
+): ClusterFiles['topologies'] {
   if (!yaml) return [];
   const { file, text } = yaml;
   const values = documentValues(yaml);
@@ -185,7 +193,12 @@ function readTopology(inputs: InputFiles, yaml: YamlFile | undefined): ClusterFi
   if (!inputs.isNamed(file) && Object.keys(values[0] ?? {}).every((key) => key === 'name')) return [];
   return inputs.attempt(file, hasTopologyValues(values) ? ['holdfast'] : [], () => ({
     name: file,
-    topology: parseTopology(text, file).topology,
+    topology: parseTopology(
+      text,
+      file,
+      'analysis',
+      findApiBalancer(balancers.flatMap(({ backends }) => backends)),
+    ).topology,
   }));
 }
 

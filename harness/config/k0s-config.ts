@@ -1,4 +1,4 @@
-// Reads the settings that affect availability from a k0s.yaml, or from a k0sctl.yaml that embeds one.
+// Reads the settings that affect availability from a k0s.yaml, or from a k0sctl.yaml or K0sControlPlane that embeds one.
 import { z } from 'zod';
 import type { K0sConfig, K0sKeepalived } from '../domain/k0s.ts';
 import type { VrrpInstance } from '../domain/vrrp.ts';
@@ -59,6 +59,11 @@ const hostConnectionSchema = optionalMapping({
 });
 const K0S_HOST_ROLES = ['controller', 'worker', 'controller+worker', 'single'] as const;
 const k0sFileSchema = z.object({ spec: k0sSpecSchema });
+const controlPlaneSchema = z.object({
+  spec: optionalMapping({
+    k0sConfigSpec: optionalMapping({ k0s: optionalMapping({ spec: k0sSpecSchema }) }),
+  }),
+});
 const k0sctlFileSchema = z.object({
   spec: optionalMapping({
     hosts: optionalList(
@@ -114,13 +119,19 @@ export function parseK0sConfigs(files: readonly YamlFile[]): readonly K0sConfig[
       spec: document.parse(k0sFileSchema).spec,
       hosts: undefined,
     })),
+    ...of('Cluster API').map(({ file, document }) => ({
+      files: [file],
+      spec: document.parse(controlPlaneSchema).spec?.k0sConfigSpec?.k0s?.spec,
+      hosts: undefined,
+    })),
   ];
 }
 
-/** Returns "k0s" or "k0sctl". A k0s.yaml is also recognised without an apiVersion, because k0s merges the file over its defaults. */
+/** Returns "k0s", "k0sctl" or "Cluster API". A k0s.yaml is also recognised without an apiVersion, because k0s merges the file over its defaults. */
 function detectK0sFileKind(document: unknown): string | undefined {
   if (!isMapping(document)) return undefined;
   const { apiVersion, kind = 'ClusterConfig', spec: given } = document;
+  if (kind === 'K0sControlPlane') return 'Cluster API';
   if (typeof apiVersion === 'string') return /^(k0s|k0sctl)\.k0sproject\.io\//.exec(apiVersion)?.[1];
   return kind === 'ClusterConfig' &&
     isMapping(given) &&

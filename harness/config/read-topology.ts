@@ -12,7 +12,7 @@ import {
   type SshSettings,
   vipCandidateHosts,
 } from '../domain/description.ts';
-import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
+import { describeEndpointWithoutVip, hasLoopbackEndpoint } from '../domain/endpoint.ts';
 import { KUBE_VIP_IMAGE, LOCAL_KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../domain/kube-vip.ts';
 import { API_PORT } from '../domain/ports.ts';
 import { describeEtcdSizeWeakness } from '../domain/quorum.ts';
@@ -95,6 +95,7 @@ export function parseTopology(
   text: string,
   fileName: string,
   purpose: TopologyPurpose = 'analysis',
+  balancerBeside?: DescribedTopology['balancer'],
 ): LoadedTopology {
   const file = new LocatedYaml(text, fileName, {
     what: 'topology',
@@ -125,9 +126,10 @@ export function parseTopology(
     open: layout,
     expected: { endpoint, distribution },
   };
-  const topology = describePlan(
-    withUserDesign(withPlaceholderVip(planned, layout), keys, { file, folder, text }),
-  );
+  const designed = withUserDesign(withPlaceholderVip(planned, layout), keys, { file, folder, text });
+  // An endpoint on the loopback needs a balancer, whose file may have been passed with the topology.
+  const balancer = designed.balancer ?? (hasLoopbackEndpoint(designed) ? balancerBeside : undefined);
+  const topology = describePlan({ ...designed, ...(balancer && { balancer }) });
   const problems = [
     ...findTopologyProblems(topology, purpose),
     ...(purpose === 'analysis' ? [] : kubeVipBinaryProblems(topology)),

@@ -31,8 +31,8 @@ export interface RejectedConfigLine {
   readonly line: number;
   readonly what: string;
   readonly remedy: string;
-  /** Set if only newer versions of the load balancer reject the line. */
-  readonly kind?: 'outdated' | 'unfinished';
+  /** Set if the line is rejected only by newer versions, or on some hosts. */
+  readonly kind?: 'outdated' | 'unfinished' | 'needs-folder';
 }
 
 /** The HTTP statuses that an apiserver can return to a health check: ready (200), redirect (301), refused (4xx) or not ready (500). */
@@ -57,8 +57,17 @@ export interface BalancerFrontend {
   readonly ports: readonly number[];
   /** The addresses and ports on which the frontend listens. An empty address means all addresses. */
   readonly binds: readonly { readonly address: string; readonly port: number }[];
+  /** Set if the address is the loopback, but `binds` lacks it because the port is a placeholder. */
+  readonly isOnLoopback?: true;
   /** The connection limit, above which new clients have to wait. Absent if no limit is set. */
   readonly maxConnections?: number;
+}
+
+/** False for a frontend that listens only on the loopback, which no VIP leads to. */
+export function servesOtherHosts({ binds, isOnLoopback }: BalancerFrontend): boolean {
+  return binds.length === 0
+    ? !isOnLoopback
+    : binds.some(({ address }) => !/^(127\.|localhost$|\[?::1\]?$)/.test(address));
 }
 
 export interface BackendServer {

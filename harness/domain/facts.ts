@@ -156,7 +156,15 @@ export function balancerPortOf(description: Description): number {
 
 /** Whether clients of the VIP reach the apiserver on the VIP holder directly, without a load balancer in between. */
 export function isApiServedByVipHolder(topology: Description): boolean {
-  return hasVipHolder(topology) && !topology.cluster.balancer;
+  return hasVipHolder(topology) && !balancerOfClients(topology);
+}
+
+/** Returns undefined also if the endpoint has the apiservers' port, and so passes the balancer by. */
+export function balancerOfClients(topology: Description): Description['cluster']['balancer'] {
+  const { balancer, apiPort } = topology.cluster;
+  const isPassedBy =
+    hasVipHolder(topology) && endpointPort(topology) === apiPort && balancerPortOf(topology) !== apiPort;
+  return isPassedBy ? undefined : balancer;
 }
 
 /**

@@ -1,5 +1,5 @@
 // The findings that `holdfast lint` reports, and how users accept them.
-import { matchesWildcard } from '../util/text.ts';
+import { formatRoundedTime, matchesWildcard } from '../util/text.ts';
 
 /** A mistake does not work as intended. A weakness works until something fails. A note is only for information. */
 export type Severity = 'mistake' | 'weakness' | 'note';
@@ -21,6 +21,8 @@ export interface LintFinding {
   readonly what: string;
   readonly consequence: string;
   readonly remedy: string;
+  /** How long a single failure can take the API away because of this. */
+  readonly outageMs?: number;
   /** The request that holdfast sent, or the data that it read, to confirm the finding on a running cluster. */
   readonly proof?: string;
   /** The measurement of a run that contradicts the finding. */
@@ -130,4 +132,20 @@ export function markAcceptedFindings(
     })),
   );
   return [...open, ...accepted];
+}
+
+/** A note becomes a weakness if it allows a longer outage than the limit for single failures. */
+export function judgedByLimit<Finding extends LintFinding>(
+  findings: readonly Finding[],
+  limitMs: number,
+): Finding[] {
+  return findings.map((one) =>
+    one.severity === 'note' && (one.outageMs ?? 0) > limitMs
+      ? {
+          ...one,
+          severity: 'weakness',
+          consequence: `${one.consequence}; the limit is ${formatRoundedTime(limitMs)}`,
+        }
+      : one,
+  );
 }

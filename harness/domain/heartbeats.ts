@@ -49,6 +49,8 @@ export function lastHeartbeatMs({ spec, status }: LeaseLikeObject): number {
   return new Date(spec?.renewTime ?? ready?.lastHeartbeatTime ?? 0).getTime();
 }
 
+export const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
+
 /** The API path that lists all leases except the heartbeats of nodes. */
 export const NON_NODE_LEASES_PATH =
   '/apis/coordination.k8s.io/v1/leases?fieldSelector=metadata.namespace!%3Dkube-node-lease';

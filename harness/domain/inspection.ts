@@ -191,7 +191,8 @@ export interface InspectedHost {
 }
 
 export interface NetworkPath {
-  readonly kind: 'apiserver' | 'apiserver-from-pod' | 'etcd-peer' | 'etcd-client' | 'vrrp' | 'large-packets';
+  readonly kind:
+    'apiserver' | 'apiserver-from-pod' | 'balancer' | 'etcd-peer' | 'etcd-client' | 'vrrp' | 'large-packets';
   readonly from: string;
   readonly to: string;
   /** The destination's address and port. */

@@ -1,5 +1,6 @@
 // The differences between Kubernetes releases that holdfast depends on. Other code reads them here instead of comparing versions.
 import type { ClusterDescription } from './description.ts';
+import { NODE_LEASES_PATH } from './heartbeats.ts';
 import { minorVersionOf } from './versions.ts';
 
 export interface ReleaseFacts {
@@ -56,7 +57,7 @@ const FACT_CHANGES_BY_MINOR: readonly (readonly [sinceMinor: number, changed: Pa
   [9, { readsNeedQuorum: true, workloads: '/apis/apps/v1' }],
   // Since v1.13, taints with the effect NoExecute evict pods.
   [13, { podsStayMs: 0 }],
-  [14, { heartbeats: '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases' }],
+  [14, { heartbeats: NODE_LEASES_PATH }],
   [16, { readyPath: '/readyz', livePath: '/livez' }],
   [17, { elections: '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases' }],
   [17, { hasOwnSteps: true, runtime: 'containerd' }],

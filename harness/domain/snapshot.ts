@@ -141,9 +141,15 @@ export interface KnownClusterFacts {
   readonly apiPort?: number | undefined;
   /** All ports of the load balancers that serve the API. Absent without a load balancer, or if a file does not show all of its ports. */
   readonly balancerPorts?: readonly number[] | undefined;
+  /** The port at which a load balancer serves the API. */
+  readonly balancerPort?: number | undefined;
+  /** Whether every check of keepalived is known, and none looks at the apiserver on its own host. */
+  readonly isApiserverUnchecked?: boolean | undefined;
+  /** The addresses of single apiservers, as the load balancers list them. */
+  readonly apiserverAddresses?: readonly string[];
   /** Whether the VIP moves between load balancers on hosts that run no apiserver. */
   readonly hasSeparateBalancers?: boolean | undefined;
-  /** The virtual IP addresses that move between hosts. */
+  /** The virtual IP addresses that move between hosts, and then the names that are known to lead to them. */
   readonly vips?: readonly string[];
   /** The fixed addresses of the hosts between which the VIP moves. */
   readonly holderAddresses?: readonly string[];

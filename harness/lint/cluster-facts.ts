@@ -1,9 +1,12 @@
 // The facts that rules know about the cluster that a file belongs to, and the remedies that depend on those facts.
 import { findApiBackends } from '../config/haproxy/api-backends.ts';
+import { isStandardToolCommand } from '../config/keepalived/keepalived-scripts.ts';
 import { type Description, type DistributionName, vipCandidateHosts } from '../domain/description.ts';
 import { endpointBalancerHosts, endpointHostOf } from '../domain/endpoint.ts';
 import { healthNeedsClientCertificate, clusterTimerOf } from '../domain/facts.ts';
+import { API_PORT } from '../domain/ports.ts';
 import { type KnownClusterFacts, type Snapshot, valueIfRead } from '../domain/snapshot.ts';
+import type { TrackScript, VrrpInstance } from '../domain/vrrp.ts';
 
 /** These distributions run their apiservers with --anonymous-auth=false, and with certificates that contain 127.0.0.1. */
 const NO_ANONYMOUS_DISTRIBUTIONS: readonly DistributionName[] = ['RKE2', 'k3s', 'k0s', 'Talos'];
@@ -38,13 +41,28 @@ export function clusterFactsOfDescription(description: Description): KnownCluste
 }
 
 /** A topology also knows the addresses that the rules for files compare with. */
-export function clusterFactsOfTopology(topology: Description): KnownClusterFacts {
+export function clusterFactsOfTopology(
+  topology: Description,
+  vrrp: readonly VrrpInstance[] = [],
+): KnownClusterFacts {
   return {
     ...clusterFactsOfDescription(topology),
+    balancerPort: topology.cluster.balancer?.port,
+    isApiserverUnchecked: isApiserverUnchecked(vrrp, topology.cluster.apiPort),
     distribution: 'kubeadm',
-    vips: endpointHostOf(topology)?.roles.includes('master') ? [] : [topology.vip.address],
+    vips: endpointHostOf(topology)?.roles.includes('master')
+      ? []
+      : [topology.vip.address, ...(topology.cluster.endpointName ? [topology.cluster.endpointName] : [])],
     holderAddresses: endpointBalancerHosts(topology).map(({ address }) => address),
   };
+}
+
+export function isApiserverUnchecked(vrrp: readonly VrrpInstance[], apiPort = API_PORT): boolean {
+  const scripts = vrrp.flatMap(({ trackScripts }) => trackScripts);
+  const isElsewhere = ({ command, content }: TrackScript): boolean =>
+    (content !== undefined || isStandardToolCommand(command)) &&
+    !new RegExp(`\\b${apiPort}\\b|apiserver\\b(?![\\w.-]*\\.sh)`).test(`${command}\n${content ?? ''}`);
+  return scripts.length > 0 && scripts.every(isElsewhere);
 }
 
 /** Returns the facts that follow from a distribution's default settings. */

@@ -4,6 +4,7 @@ import { failureDetectionMs } from '../config/haproxy/balancer.ts';
 import { type Description, type HostPlan, hostsWithRole } from '../domain/description.ts';
 import { endpointHostOf, fixedEndpointMachineOf, hasMovingVip } from '../domain/endpoint.ts';
 import {
+  balancerOfClients,
   balancerPortOf,
   balancerProgramOf,
   etcdHostsUsedBy,
@@ -255,7 +256,7 @@ export function describeDatastoreState(plane: ControlPlaneState): string {
 /** Returns how long a balancer or router may keep sending clients to an apiserver that does not serve. */
 export function balancerDetectionMs({ topology, damage, vip, serves }: ControlPlaneState): number {
   if (isVipRoutedByBgp(topology)) return reroutingTimeMs({ topology, damage }, serves);
-  const balancer = topology.cluster.balancer;
+  const balancer = balancerOfClients(topology);
   const notServing = hostsBehindBalancer(topology).filter(({ name }) => serves(name) !== true);
   if (!balancer || notServing.length === 0) return 0;
   const noticeMs = failureDetectionMs(balancer);
@@ -300,7 +301,7 @@ export function answersOfReachableHolders(
   return holders
     .filter((host) => damage.linked(topology.observer.name, host))
     .map((host) =>
-      topology.cluster.balancer ? worksThroughBalancer(topology, damage, host, answers) : answers(host),
+      balancerOfClients(topology) ? worksThroughBalancer(topology, damage, host, answers) : answers(host),
     );
 }
 

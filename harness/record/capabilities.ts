@@ -32,6 +32,12 @@ export const CAPABILITIES_THROUGH_VIP: ReadonlySet<ProbedCapability | undefined>
 /** The name under which a user sets a limit for all workloads that no fault was aimed at. */
 export const BYSTANDERS_LIMIT_SUBJECT = 'bystanders';
 
+/** The subject of a limit for the gaps in each node's heartbeat. */
+export const NODES_LIMIT_SUBJECT = 'nodes';
+
+/** The subjects that no probe measures, and that have only outages. */
+export const WATCHED_LIMIT_SUBJECTS: readonly string[] = [BYSTANDERS_LIMIT_SUBJECT, NODES_LIMIT_SUBJECT];
+
 /** The subject of a limit for all that a client needs from the API: to connect, to read and to write. */
 export const API_ACCESS_SUBJECT = 'api-access';
 export const API_ACCESS_CAPABILITIES: ReadonlySet<ProbedCapability | undefined> = new Set([

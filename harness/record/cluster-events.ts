@@ -1,5 +1,6 @@
 // Journal events with what the API and etcd reported about nodes, pods, leases and etcd members.
 import type { RunTimestamp } from '../util/clock.ts';
+import type { HeartbeatEvent, SilentNodeExamined } from './heartbeats.ts';
 import type {
   ConsistencyCheckCounts,
   WorkloadLeaseEvent,
@@ -103,6 +104,8 @@ export type ClusterEvent =
   | NodeReadinessEvent
   | ClusterWatchEvent
   | NodeStateEvent
+  | HeartbeatEvent
+  | SilentNodeExamined
   | PodStateEvent
   | LeaderLeaseEvent
   | EtcdMemberEvent

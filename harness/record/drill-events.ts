@@ -62,6 +62,10 @@ export interface ClusterExamined {
   readonly watch?: WatchView | undefined;
   /** The nodes on which a new DaemonSet has no running pod. */
   readonly nodesWithoutPod?: readonly string[] | undefined;
+  /** The nodes that take no new pods. */
+  readonly cordoned?: readonly string[] | undefined;
+  /** The number of ready pods of each Deployment and StatefulSet. */
+  readonly workloads?: Readonly<Record<string, number>> | undefined;
   /** The conditions of the steady state that do not hold. */
   readonly unmet?: readonly string[] | undefined;
   /** The defects that rules find in the running cluster. */

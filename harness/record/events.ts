@@ -128,6 +128,8 @@ export interface ScenarioStarted {
   readonly commandChecks?: readonly string[];
   /** The limits that the check limits-kept enforces, such as "api outage 5s". */
   readonly limits?: readonly string[];
+  /** Set if holdfast has added its default to the limits. */
+  readonly hasDefaultLimit?: true | undefined;
   /** The scenario injects no fault, so nothing may fail. */
   readonly faultless?: true;
   /**

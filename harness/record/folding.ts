@@ -2,6 +2,7 @@
 // full.
 import type { JournalEvent, JournalWriter, ProbeDefinition, ProberNoise, Sample } from './events.ts';
 import { isApiserverDraining, isSlowSample } from './failures.ts';
+import { type HeartbeatEvent, isLateHeartbeat } from './heartbeats.ts';
 import type { FoldedSamples } from './observations.ts';
 
 /** One folded sample covers at most this share of the measurement so far, which is less than the report's chart can show. */
@@ -41,6 +42,8 @@ export function representedSampleCount({ folded }: Pick<Sample, 'folded'>): numb
 export class FoldingJournal implements JournalWriter {
   readonly #journal: JournalWriter;
   readonly #series = new Map<string, SeriesSampleFolder>();
+  /** The newest heartbeat of each node, if it is not written yet. */
+  readonly #heartbeats = new Map<string, HeartbeatEvent>();
   #noise: ProberNoise | undefined;
   #startMs: number | undefined;
 
@@ -54,6 +57,7 @@ export class FoldingJournal implements JournalWriter {
     const series = event.type === 'sample' && this.#series.get(event.probe);
     if (event.type === 'noise' && event.from === undefined) this.#addNoise(event, foldMs);
     else if (series) series.add(event, foldMs);
+    else if (event.type === 'heartbeat') this.#addHeartbeat(event);
     else {
       if (event.type === 'probes.stopped') this.flush();
       this.#journal.append(event);
@@ -69,6 +73,15 @@ export class FoldingJournal implements JournalWriter {
     for (const series of this.#series.values()) series.flush();
     if (this.#noise) this.#journal.append(this.#noise);
     this.#noise = undefined;
+    for (const heartbeat of this.#heartbeats.values()) this.#journal.append(heartbeat);
+    this.#heartbeats.clear();
+  }
+
+  /** Of the heartbeats that come in time, only the first and the last are needed. */
+  #addHeartbeat(event: HeartbeatEvent): void {
+    this.#heartbeats.delete(event.node);
+    if (event.gapMs === undefined || isLateHeartbeat(event)) this.#journal.append(event);
+    else this.#heartbeats.set(event.node, event);
   }
 
   #addNoise(event: ProberNoise, foldMs: number): void {

@@ -85,6 +85,8 @@ export class LiveState {
   readonly #notReadySinceMs: number[] = [];
   readonly #readyPods = new Set<string>();
   readonly #podsNoLongerReady = new Set<string>();
+  readonly #heardMs = new Map<string, number>();
+  #vipTakenMs = -Infinity;
   #vipLostSinceMs: number | undefined;
   #clientFailedMs: number | undefined;
   #healingMs = 0;
@@ -101,6 +103,7 @@ export class LiveState {
         this.#seeSample(event);
         return;
       case 'vip.address':
+        if (event.present && event.source === 'event') this.#vipTakenMs = event.atMs;
         if (event.present) this.#vipHolders.add(event.host);
         else this.#vipHolders.delete(event.host);
         this.#vipLostSinceMs = this.#vipHolders.size > 0 ? undefined : (this.#vipLostSinceMs ?? event.atMs);
@@ -113,6 +116,9 @@ export class LiveState {
         else this.#nodesNotReady.add(event.node);
         this.#notReadySinceMs.splice(this.#nodesNotReady.size);
         if (this.#notReadySinceMs.length < this.#nodesNotReady.size) this.#notReadySinceMs.push(event.atMs);
+        return;
+      case 'heartbeat':
+        this.#heardMs.set(event.node, event.atMs);
         return;
       case 'pod':
         this.#seePod(event);
@@ -285,6 +291,16 @@ export class LiveState {
   /** Returns when the host's last VRRP advert was captured. */
   advertisedMs(host: string): number | undefined {
     return this.#advertisedMs.get(host);
+  }
+
+  /** When a host last took the VIP, or -Infinity. */
+  get vipTakenMs(): number {
+    return this.#vipTakenMs;
+  }
+
+  /** When the last heartbeat of each node arrived. */
+  get heardMs(): ReadonlyMap<string, number> {
+    return this.#heardMs;
   }
 
   get nodesNotReady(): readonly string[] {

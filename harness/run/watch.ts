@@ -18,7 +18,7 @@ import { defineUserProbe } from '../measure/probes/user-probes.ts';
 import { discoverWatchedCluster, planDryRunWrites } from '../measure/recorder/api-series.ts';
 import { InClusterProbes } from '../measure/recorder/inside-cluster.ts';
 import { startWatchProbing, type WatchProbingInputs } from '../measure/recorder/through-api.ts';
-import { BYSTANDERS_LIMIT_SUBJECT } from '../record/capabilities.ts';
+import { BYSTANDERS_LIMIT_SUBJECT, NODES_LIMIT_SUBJECT } from '../record/capabilities.ts';
 import type { JournalWriter, SettingsOfRun } from '../record/events.ts';
 import { linkLatestRun, makeJournalFolder, newRunId } from '../record/run-folder.ts';
 import { WORKLOAD_HARM_DELAY_MS } from '../scenario/observing.ts';
@@ -68,6 +68,7 @@ export async function runWatch(given: WatchRequest = {}, hooks: CallerHooks = {}
     ];
     requireMeasuredInWatch(request, [
       ...limitSubjectsOfSeries([...definitions, ...inside.inPods]),
+      ...(cluster.clusterWatch?.withHeartbeats ? [NODES_LIMIT_SUBJECT] : []),
       ...(canWatchAllPods(cluster) ? [BYSTANDERS_LIMIT_SUBJECT] : []),
     ]);
     const subject = { choice: request, access, cluster, inside, definitions };

@@ -2,7 +2,8 @@
 import type { Description } from '../domain/description.ts';
 import { findCertainFailure, hasUndecidedOutage } from '../judge/assembly/certain-failure.ts';
 import { MAX_RETURN_MS } from '../judge/verdict/checks/outages-ended.ts';
-import { parseLimit } from '../judge/promise/limits.ts';
+import { limitsInForce } from '../judge/promise/limits-in-force.ts';
+import { outageLimitMs, parseLimit } from '../judge/promise/limits.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import { fileSizeBytes, JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
@@ -53,10 +54,17 @@ export function createCertainFailureTest({
     const record = recordSoFar?.();
     const { measured } = (record && findCertainFailure(record)) ?? {};
     if (!measured) return false;
-    const text = `the fault was healed early, because an outage had broken your limit of ${formatRoundedTime(measured.limitMs)}; use --for to measure its whole length`;
+    const text = `the fault was healed early, because an outage had broken the limit of ${formatRoundedTime(measured.limitMs)}; use --for to measure its whole length`;
     recorder.append({ type: 'note', atMs: clock.now(), text, isCaveat: true });
     return true;
   };
+}
+
+export function apiLimitInForceMs({
+  recordSoFar,
+}: Pick<ExecuteScenarioOptions, 'recordSoFar'>): number | undefined {
+  const record = recordSoFar?.();
+  return record && outageLimitMs(limitsInForce(record), { name: 'api-write', capability: 'api-write' });
 }
 
 /** Waits until each client that still fails has recovered, or has broken its limit. A timeout does not throw. */

@@ -2,6 +2,7 @@
 // verdict is computed later from the journal.
 import { Cluster, asPublicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
+import { defaultLimitFor } from '../judge/promise/limits.ts';
 import { resolveChecks } from '../judge/verdict/checks/index.ts';
 import { describeLeftovers } from '../judge/assembly/cleanliness.ts';
 import type { Description } from '../domain/description.ts';
@@ -72,9 +73,10 @@ export async function executeScenario(
       if (isClusterStateEvent(event)) recorded.state.set(event.type, event);
     },
   };
-  const options = { ...executed, recorder };
+  const byDefault = defaultLimitOf(executed);
+  const options = { ...executed, recorder, limits: [...(executed.limits ?? []), ...byDefault] };
   const { name, iteration, attempt = 1, definition, testbed, clock } = options;
-  const limits = [...(definition.limits ?? []), ...(options.limits ?? [])];
+  const limits = [...(definition.limits ?? []), ...options.limits];
   const named = [...(definition.checks ?? []), ...(limits.length > 0 ? ['limits-kept'] : [])];
   recorder.append({
     type: 'scenario.started',
@@ -86,6 +88,7 @@ export async function executeScenario(
     checks: resolveChecks(named, definition.drill !== undefined).map((check) => check.name),
     ...(definition.commandChecks && { commandChecks: definition.commandChecks.map((check) => check.name) }),
     ...(limits.length > 0 && { limits }),
+    ...(byDefault.length > 0 && { hasDefaultLimit: true }),
     ...(isFaultless(definition) && { faultless: true }),
   });
   const { topology } = testbed.descriptor;
@@ -108,6 +111,18 @@ export async function executeScenario(
   return (failure ?? definition.setting ?? definition.drill)
     ? undefined
     : { state: [...recorded.state.values()], questionnaire };
+}
+
+/** A drill is judged by its recovery. */
+function defaultLimitOf({
+  name,
+  definition,
+  limits = [],
+  testbed,
+}: ExecuteScenarioOptions): readonly string[] {
+  if (definition.drill ?? isFaultless(definition)) return [];
+  const limit = defaultLimitFor(testbed.descriptor.topology, [...(definition.limits ?? []), ...limits], name);
+  return limit === undefined ? [] : [limit];
 }
 
 function unreadyApplicationAfter(

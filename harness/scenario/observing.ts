@@ -36,10 +36,11 @@ export interface LiveWaitContext<Known extends keyof LiveState> {
 }
 
 /**
- * Waits until the API's clients are served again, or until the longest outage that the design allows has passed. Returns immediately if the
- * design gives no limit. At a slow pace, probes need longer to show both a failure and its end.
+ * Waits until the API's clients are served again, or until the longest outage that the design allows has passed. If the design promises
+ * nothing, the user's limit takes its place. At a slow pace, probes need longer to show both a failure and its end.
  * @param now returns the current time on the run's clock
  * @param hasFailed ends the wait early; it gets the time of the last injection
+ * @param userLimitMs returns the limit for the API in this scenario, if there is one
  */
 export async function waitForOutageToEnd(
   {
@@ -49,13 +50,15 @@ export async function waitForOutageToEnd(
   cluster: SnapshotWithDesign,
   now: () => number,
   hasFailed: (injectedMs: number) => boolean = () => false,
+  userLimitMs: () => number | undefined = () => undefined,
 ): Promise<void> {
   const faults = [...live.faults.values()].filter(({ injectedMs }) => injectedMs !== undefined);
   const { injectedMs, injectionMs = 0, holder } = faults.at(-1) ?? {};
   if (injectedMs === undefined) return;
   const effects = faults.flatMap(({ effect }) => effect ?? []);
   const [writes] = impact({ ...cluster, vrrp: live.instances, holder }, effects, ['api-write']);
-  const limitMs = (writes && allowedOutageMs(writes)) ?? 0;
+  const mayRecover = writes !== undefined && writes.works === undefined;
+  const limitMs = (writes && allowedOutageMs(writes)) ?? (mayRecover ? userLimitMs() : undefined) ?? 0;
   const probes = live.clientProbes;
   const marginMs = Math.max(CLIENT_NOTICE_MARGIN_MS, ...probes.map(probeDetectionMs));
   const timeoutMs = injectedMs + injectionMs + limitMs + marginMs - now();

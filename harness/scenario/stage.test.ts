@@ -41,6 +41,7 @@ async function eventsOf(
     seed: 1,
     definition,
     durationMs,
+    testbed: { descriptor: { topology } },
     recorder,
     clock,
     signal: new AbortController().signal,

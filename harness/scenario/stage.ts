@@ -12,7 +12,8 @@ import type { ExecuteScenarioOptions } from './context.ts';
 import { resolveDeclaredFault } from './declared-faults.ts';
 import type { Stage } from './definition.ts';
 import { createDemand } from './demands.ts';
-import { createCertainFailureTest } from './early-end.ts';
+import { apiLimitInForceMs, createCertainFailureTest } from './early-end.ts';
+import { waitForHeartbeats } from './heartbeats.ts';
 import type { TrackedInjection, FaultInjector } from './injections.ts';
 import { waitForNodeGracePeriod } from './node-grace.ts';
 import { awaitVipMove, type LiveWaitContext, waitForOutageToEnd } from './observing.ts';
@@ -82,6 +83,7 @@ export class ScenarioBodyRunner {
     await sleepFor(this.#remainingFaultMs(faults) ?? 0, this.#options.signal);
     await this.#waitForOutageToEnd(createCertainFailureTest(this.#options));
     await this.#failoverTester.ask();
+    await waitForHeartbeats(this.#options);
     await Promise.all(faults.map((fault) => this.#injections.confirm(fault)));
   }
 
@@ -100,6 +102,7 @@ export class ScenarioBodyRunner {
       this.#modelInput,
       () => this.#options.clock.now(),
       hasFailed,
+      () => apiLimitInForceMs(this.#options),
     );
   }
 

@@ -22,7 +22,7 @@ export interface PlaybookChoice {
 }
 
 const OTHER_JOB_PATTERN =
-  /(^|[^a-z])(reset|uninstall|destroy|teardown|clean(up)?|remove|delete|upgrade|update|renew|rotate|backup|restore|recover(y)?|rejoin|add|scale|only|test)([^a-z]|$)/i;
+  /(^|[^a-z])(reset|uninstall|destroy|teardown|clean(up)?|remove|delete|upgrade|update|renew|rotate|backup|restore|recover(y)?|rejoin|replace|add|scale|only|test)([^a-z]|$)/i;
 const ENTRY_NAME_PATTERN = /^(site|main|playbook|cluster)\.ya?ml$/;
 const USUAL_VARIABLES = ['HOME', 'USER', 'PWD', 'PATH', 'LANG', 'KUBECONFIG'];
 
@@ -94,15 +94,18 @@ export function choosePlaybooks(tree: SourceTree): PlaybookChoice {
         isPlaybook(tree, path),
     )
     .map((path) => readPlaybook(tree, path));
-  const roots = all.filter(
-    (one) => !all.some((other) => other.files.length > one.files.length && other.files.includes(one.path)),
-  );
+  const depth = ({ path }: Playbook): number => path.split('/').length;
+  // A playbook in a subfolder that imports the top one with a usual name is a runbook.
+  const hides = (other: Playbook, one: Playbook): boolean =>
+    other.files.length > one.files.length &&
+    other.files.includes(one.path) &&
+    !(depth(other) > depth(one) && ENTRY_NAME_PATTERN.test(basename(one.path)));
+  const roots = all.filter((one) => !all.some((other) => hides(other, one)));
   const creating = roots.filter((one) => has(one, CREATES_CLUSTER_PATTERN));
   const serving = roots.filter((one) => has(one, SERVES_ENDPOINT_PATTERN));
   const whole = (creating.length > 0 ? creating : serving).filter(
     (one) => serving.length === 0 || serving.includes(one),
   );
-  const depth = ({ path }: Playbook): number => path.split('/').length;
   const usual = whole.filter(
     (one) =>
       ENTRY_NAME_PATTERN.test(basename(one.path)) &&

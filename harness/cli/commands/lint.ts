@@ -14,6 +14,7 @@ import { type AcceptedFinding, isOpenFinding } from '../../domain/finding.ts';
 import type { SnapshotWithDesign } from '../../domain/snapshot.ts';
 import { createAcceptor } from '../../run/options/acceptor.ts';
 import { loadAcceptedFindings } from '../../run/options/accepted-findings.ts';
+import { loadLimits } from '../../run/options/settings-file.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
 import { isForeignFile, replaceFile } from '../../util/files.ts';
 import { acceptFlag, CLUSTER_FLAG, jsonFlag, settingsFlag, topologiesFlag } from '../flags/options.ts';
@@ -75,7 +76,7 @@ export function defineCommand(command: Command): void {
       (text: string, before?: readonly string[]) => [...(before ?? []), ...text.split(',')],
     )
     .option('--drain', 'with --without: a drain of the hosts instead of their sudden loss')
-    .addOption(settingsFlag('accepted findings'))
+    .addOption(settingsFlag('accepted findings and limits'))
     .addOption(acceptFlag('findings'))
     .addOption(jsonFlag('print JSON: a list of reports, each {subject, findings, checked, notChecked, …}'))
     .option('--junit <file>', 'file for the results as JUnit XML')
@@ -99,13 +100,14 @@ async function lintAction(subjects: readonly string[], flags: LintFlags): Promis
   const files = subjects.length > 0 ? subjects : [defaultTopology()];
   const settings = announceSettingsFile(flags, flags.topology?.[0]);
   const known = loadAcceptedFindings(settings);
+  const limits = settings === undefined ? [] : loadLimits(settings);
   const acceptor = flags.accept && createAcceptor(settings);
   const built = isRunning ? undefined : await findBuiltLab(files, createNotePrinter(flags.quiet));
   const running = await (built === undefined
     ? readRunningClusterSnapshot(subjects, flags)
     : readRunningClusterSnapshot([], { ...flags, cluster: built }));
   const lintWith = (accept: readonly AcceptedFinding[]): readonly LintReport[] =>
-    running ? [lintSnapshot(running, accept)] : lint(files, accept);
+    running ? [lintSnapshot(running, accept, limits)] : lint(files, accept, limits);
   const written = acceptor?.write(lintWith(known).flatMap(({ findings }) => findings.filter(isOpenFinding)));
   const accept = written?.entries ?? known;
   const reports = withUnmatchedAcceptances(lintWith(accept), accept);

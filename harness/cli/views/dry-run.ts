@@ -46,7 +46,7 @@ export function renderPreview(preview: RunPreview, { verbose = false }: PreviewD
  * text.
  */
 function previewSummaryRows(preview: RunPreview): readonly (readonly [label: string, text: string])[] {
-  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, load } = preview;
+  const { cluster, needsConsent: isAttached, roles, abortWhen, limits, defaultLimit, load } = preview;
   const scenarios = preview.scenarios.filter(({ unavailable }) => unavailable === undefined);
   const faults = scenarios.flatMap((one) =>
     one.faults.flatMap((fault) => ('preview' in fault ? [fault] : [])),
@@ -60,7 +60,11 @@ function previewSummaryRows(preview: RunPreview): readonly (readonly [label: str
   const undoer = faults.every(({ preview: { onHosts } }) => onHosts)
     ? 'the hosts'
     : 'the hosts or this machine';
-  const own = uniqueStrings([...limits, ...scenarios.flatMap((one) => one.limits ?? [])]);
+  const own = uniqueStrings([
+    ...limits,
+    ...(defaultLimit ? [`${defaultLimit} (the default)`] : []),
+    ...scenarios.flatMap((one) => one.limits ?? []),
+  ]);
   const refused = [
     ...scenarios.flatMap((one) => one.refused ?? []),
     ...faults.flatMap((one) => one.preview.refused),

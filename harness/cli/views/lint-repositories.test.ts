@@ -170,7 +170,7 @@ test.each([
   });
 });
 
-test('an included file is no host of its own, and a script that is no check is ignored', () => {
+test('an included file is no host of its own, and a script that is no check is not checked', () => {
   const files = {
     'keepalived.conf': 'include conf.d/*\n',
     'conf.d/check': SCRIPT,
@@ -180,7 +180,7 @@ test('an included file is no host of its own, and a script that is no check is i
   const { text, unread } = linted(files);
   expect(unread).toEqual([]);
   expect(text.match(/^Checked: \S+/gm)).toEqual(['Checked: keepalived.conf:']);
-  expect(text).toContain('Ignored 2 ');
+  expect(text).toMatch(/Not checked: tell\.sh[^]*Ignored 1 /);
 });
 
 test('a kube-vip that is only for Services does not prevent a pass', () => {

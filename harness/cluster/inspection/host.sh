@@ -85,13 +85,15 @@ pem() {
   case $path in /*) cat "$path" || cat "$root$path" ;; ?*) cat "${conf%/*}/$path" ;; esac
 }
 
-# server_in PATH FILE: reports the server of a kubeconfig. Fails unless the kubeconfig has exactly one server.
+# server_in PATH FILE: reports the server of a kubeconfig. Fails unless the kubeconfig has exactly one server. A pod resolves the name
+# with its own copy of /etc/hosts, which is as old as the pod.
 server_in() {
   conf=$2
   [ "$(grep -c '^ *server:' "$conf")" = 1 ] || return 1
   server=$(setting server)
   target=${server#*://} && target=${target%%[:/]*}
-  fact server "$name" "$1" "$server" "$(getent ahosts "$target" | cut -d ' ' -f 1 | sort -u | xargs)"
+  listed=$(awk -v name="$target" '{ sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name) print $1 }' "${2%"$1"}/etc/hosts")
+  fact server "$name" "$1" "$server" "$(echo "${listed:-$(getent ahosts "$target")}" | cut -d ' ' -f 1 | sort -u | xargs)"
 }
 
 # Reports the servers in the kubeconfigs of network plugins and in the Secrets that pods mount. The credentials in these files are not used.

@@ -1,8 +1,20 @@
 // Tests the network paths between hosts that are used only after a failure.
 import type { Host } from '../../hosts/host.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
-import { type Description, type HostPlan, hostsWithRole } from '../../domain/description.ts';
-import { etcdHostsUsedBy, etcdUrl, bracketIfIpv6 } from '../../domain/facts.ts';
+import {
+  type Description,
+  type HostPlan,
+  hostsWithRole,
+  vipCandidateHosts,
+} from '../../domain/description.ts';
+import {
+  etcdHostsUsedBy,
+  etcdUrl,
+  bracketIfIpv6,
+  balancerPortOf,
+  balancerProgramOf,
+  hasVipHolder,
+} from '../../domain/facts.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 
 type UntestedPath = Omit<NetworkPath, 'isOpen'>;
@@ -51,7 +63,13 @@ export async function testNetworkPaths(
     target: (address: string) => string,
   ): UntestedPath[] => plans.map(({ name, address }) => ({ kind, from, to: name, target: target(address) }));
   const apiservers = roles.some((role) => role !== 'etcd') ? masters : [];
+  // Only the holder has the VIP, so the own addresses of the others stand for it.
+  const balancers =
+    apiservers.length > 0 && balancerProgramOf(topology) && hasVipHolder(topology)
+      ? vipCandidateHosts(topology)
+      : [];
   const wanted = [
+    ...to(balancers, 'balancer', (address) => `${bracketIfIpv6(address)}:${balancerPortOf(topology)}`),
     ...to(apiservers, 'apiserver', (address) => `${bracketIfIpv6(address)}:${topology.cluster.apiPort}`),
     ...to(
       masters.filter(({ address }) => !address.includes(':')),

@@ -33,7 +33,22 @@ export function readHaproxyFile({
     refusals: [
       ...refuseByteOrderMark(text),
       ...refusals,
+      ...socketsInFoldersOfRun(text),
       ...(text.endsWith('\n') || templateLine !== undefined ? [] : [unfinished]),
     ],
   };
+}
+
+/** /run is empty after a boot. */
+function socketsInFoldersOfRun(text: string): BalancerFile['refusals'] {
+  return text.split('\n').flatMap((line, index) => {
+    const [, folder] = /^\s*stats\s+socket\s+((?:\/var)?\/run\/\S+)\/[^/\s]+/.exec(line) ?? [];
+    if (folder === undefined) return [];
+    return {
+      line: index + 1,
+      what: `the stats socket is in ${folder}, which a boot removes`,
+      remedy: `unless your package creates it, as Debian's does, let a file in /etc/tmpfiles.d create ${folder}`,
+      kind: 'needs-folder',
+    };
+  });
 }

@@ -206,7 +206,15 @@ function frontendFromListens(name: string, listens: readonly NginxDirective[]): 
       ? []
       : { address: address.replace(/^(\*|0\.0\.0\.0|\[::\])$/, ''), port: Number(port) };
   });
-  return { name, ports: binds.map(({ port }) => port), binds };
+  const isOnLoopback =
+    listens.length > 0 &&
+    listens.every(({ words: [, text = ''] }) => /^(127\.|localhost:|\[::1\])/.test(text));
+  return {
+    name,
+    ports: binds.map(({ port }) => port),
+    binds,
+    ...(isOnLoopback && binds.length === 0 && { isOnLoopback }),
+  };
 }
 
 /** Converts an nginx duration to milliseconds. A number without a unit means seconds, and units may be combined, as in 1h30m. */

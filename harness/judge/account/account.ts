@@ -17,6 +17,7 @@ import { certainVipTimelineOf } from '../timeline/vip-view.ts';
 import { isUndecided } from '../result/verdict.ts';
 import type { Violation } from '../result/violations.ts';
 import { isAccepted, violationTimeSpan } from '../verdict/violations/violations.ts';
+import { describeLossBeyondHosts } from './beyond-the-host.ts';
 import { type JudgedFaults, impactOnSeries } from './client-impact.ts';
 import { clientName, isClientProbe } from '../timeline/clients.ts';
 import { estimatedImpacts } from './estimates.ts';
@@ -35,7 +36,7 @@ export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult):
     const set = { record, result, time, deciding, repairMs: Math.min(...faults.map(repairStartMs)) };
     const clients = impactOnClients(set, faults);
     const split = certainVipTimelineOf(record).stretches.filter(({ holders }) => holders.length > 1);
-    const { outcome, because } = outcomeOfSet(set, faults, clients);
+    const { outcome, ...reason } = outcomeOfSet(set, faults, clients);
     return {
       label: failureLabel(losses),
       faults: losses.map((loss) => ({ label: failureLabel([loss]), event: loss.event, hosts: loss.hosts })),
@@ -46,7 +47,7 @@ export function accountOfImpact(record: ScenarioRecord, result: ScenarioResult):
       fromMs: time.fromMs,
       repairMs: [set.repairMs].find(Number.isFinite),
       outcome: outcome === 'expected' && isSingleFailure(losses) ? 'weakness' : outcome,
-      because,
+      ...reason,
       clients: clients.map((one) => (one.outage ? { ...one, cost: lossOf(one, set).cost } : one)),
       twoHoldersMs: totalSpanMs(clipSpans(split, time)) || undefined,
       violations: violations.flatMap((one, place) => (deciding.includes(one) ? place : [])),
@@ -97,10 +98,11 @@ function impactOfClient(probes: readonly ClientImpact[]): ClientImpact | undefin
 }
 
 function outcomeOfSet(
-  { record, result, time, deciding }: JudgedFaults,
+  set: JudgedFaults,
   faults: readonly InjectedFault[],
   clients: readonly ClientImpact[],
-): Pick<FaultSetImpact, 'outcome' | 'because'> {
+): Pick<FaultSetImpact, 'outcome' | 'because' | 'isBeyondHosts'> {
+  const { record, result, time, deciding } = set;
   const { verdict, checks } = result;
   const doubt = checks.find(
     (check) => check.verdict === verdict && spansOverlap(time, violationTimeSpan(check)),
@@ -112,6 +114,8 @@ function outcomeOfSet(
   }
   const api = worstImpact(clientsOfColumn('api', clients, result));
   if (api?.outcome === 'lost') return { outcome: 'expected', because: explainLossOfApi(record, faults) };
+  const excess = describeLossBeyondHosts(set, faults);
+  if (excess !== undefined) return { outcome: 'weakness', because: excess, isBeyondHosts: true };
   // The workload affects the outcome only if it was lost until the repair.
   const lost = clients.find(
     ({ capability, outcome }) => outcome === 'lost' && ['scheduling', 'service'].includes(capability),

@@ -1,7 +1,15 @@
 // Estimates from the cluster's state what clients lost that no probe measured.
+import { NODES_LIMIT_SUBJECT } from '../../record/capabilities.ts';
 import { groupBy } from '../../util/grouped.ts';
-import { eventsOfType } from '../timeline/scenario-view.ts';
+import { limitsInForce } from '../promise/limits-in-force.ts';
+import { outageLimitMs } from '../promise/limits.ts';
+import { HEARTBEATS } from '../timeline/clients.ts';
+import { repairStartMs } from '../timeline/endings.ts';
+import { ownHeartbeatGaps, gapSpan } from '../timeline/heartbeats.ts';
+import { eventsOfType, injectedFaults } from '../timeline/scenario-view.ts';
+import { spansOverlap } from '../timeline/span.ts';
 import { longestOutageOf } from '../timeline/streaks.ts';
+import { isAccepted } from '../verdict/violations/violations.ts';
 import type { JudgedFaults } from './client-impact.ts';
 import type { ClientImpact } from '../result/impact.ts';
 
@@ -12,7 +20,11 @@ export function estimatedImpacts(set: JudgedFaults, measured: readonly ClientImp
   const has = (wanted: ClientImpact['capability']): boolean =>
     measured.some(({ capability }) => capability === wanted);
   const isApiLost = measured.some((one) => one.capability === 'api-read' && one.outage?.repairMs);
-  return [...(has('own') ? [] : byReadyPods(set, isApiLost)), ...(has('scheduling') ? [] : byLeases(set))];
+  return [
+    ...(has('own') ? [] : byReadyPods(set, isApiLost)),
+    ...(has('scheduling') ? [] : byLeases(set)),
+    ...byHeartbeats(set),
+  ];
 }
 
 /** An application counts as down while one of its workloads has no ready pod. Without the API, that cannot be seen. */
@@ -45,4 +57,23 @@ function byLeases({ record, result, time }: JudgedFaults): ClientImpact[] {
   return leases.length > 0
     ? [{ client: 'leaders', capability: 'scheduling', outcome: 'survives', outage, limitMs }]
     : [];
+}
+
+/** The kubelets are one client, for which the longest gap of a node's own stands. */
+function byHeartbeats({ record, result, time, deciding }: JudgedFaults): ClientImpact[] {
+  if (!result.heartbeats) return [];
+  const limitMs = result.heartbeats.graceMs;
+  const userLimitMs = outageLimitMs(limitsInForce(record), { name: NODES_LIMIT_SUBJECT });
+  const client = { client: HEARTBEATS, capability: 'node-api', limitMs, userLimitMs } as const;
+  const gap = ownHeartbeatGaps(record).find((one) => spansOverlap(gapSpan(one), time));
+  if (!gap) return [{ ...client, outcome: 'survives' }];
+  const { fromMs: startMs, lowerMs, upperMs } = gap;
+  const repairMs = injectedFaults(record)
+    .map(repairStartMs)
+    .find((atMs) => atMs > startMs + limitMs && atMs < startMs + (upperMs ?? 0));
+  const end = upperMs === undefined ? 'not ended' : repairMs === undefined ? 'by itself' : 'with the repair';
+  const broken = deciding.filter((one) => one.subject === 'nodes' && result.violations?.includes(one));
+  const outcome = broken.length === 0 ? 'survives' : broken.every(isAccepted) ? 'accepted' : 'fails';
+  const isCutOff = end === 'not ended' || undefined;
+  return [{ ...client, outcome, outage: { startMs, lowerMs, upperMs, end, repairMs, isCutOff } }];
 }

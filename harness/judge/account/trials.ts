@@ -6,7 +6,7 @@ import { countsTowardsVerdict, scenarioDisplayName, type ScenarioResult } from '
 import { isUndecided } from '../result/verdict.ts';
 import type { Violation } from '../result/violations.ts';
 import { byViolationSeverity, SIGNIFICANT_OUTAGE_DIFF_MS } from '../verdict/violations/violations.ts';
-import { summaryColumnOf, violationSubjectName } from '../timeline/clients.ts';
+import { summaryColumnOf, violationSubjectName, HEARTBEATS } from '../timeline/clients.ts';
 import { clientsOfColumn, meaningfulImpact, worstImpact } from './failures.ts';
 import { byLossSeverity, isLasting, isOwnProbe, type Loss, lossesOf, lossOf } from './losses.ts';
 import type { ClientImpact, FaultSetImpact } from '../result/impact.ts';
@@ -166,7 +166,8 @@ function mainClient(
 ): ClientImpact | undefined {
   const { clients, outcome } = set;
   const api = worstApiClient(set, scenario);
-  const gravest = violations.find(({ disruption }) => disruption);
+  const hasSilentNode = clients.some(({ client, outage }) => client === HEARTBEATS && outage);
+  const gravest = violations.find((one) => one.disruption ?? (one.subject === 'nodes' && hasSilentNode));
   const decisive = gravest
     ? clients.find(({ client }) => client === violationSubjectName(gravest, scenario))
     : worstImpact(

@@ -4,9 +4,6 @@ import { predictSingleLosses } from '../../model/single-losses.ts';
 import type { RunLevelRecord, RunRecord, ScenarioRecord } from '../../record/events.ts';
 import { asError } from '../../util/errors.ts';
 import { sumByKey } from '../../util/grouped.ts';
-import { applicationWorkloads } from '../timeline/application.ts';
-import { applicationResults } from '../timeline/bystanders/applications.ts';
-import { bystandersOf, workloadLossesOf } from '../timeline/bystanders/bystanders.ts';
 import { withProvenCauses, groupFailuresByCause } from '../verdict/causes/index.ts';
 import { enoughSamples } from '../verdict/checks/enough-samples.ts';
 import { drillResultOf } from '../verdict/drill/drill.ts';
@@ -17,8 +14,6 @@ import { expectedFailoverAfter } from '../promise/failover/premise.ts';
 import { accountOfImpact } from '../account/account.ts';
 import { summarizeWrites } from '../timeline/ledger.ts';
 import { limitFieldsOf } from '../promise/limits-in-force.ts';
-import { describeMispredictions, promiseResults } from '../promise/judged.ts';
-import { listUnjudgedSubjects } from '../promise/not-judged.ts';
 import {
   type CheckResult,
   countsTowardsVerdict,
@@ -38,13 +33,12 @@ import { adviseMaintenanceOrder } from './better-order.ts';
 import { judgeCheck, judgeChecks, type JudgedChecks } from './check-results.ts';
 import { compareFingerprints } from './cleanliness.ts';
 import { datedClusterChanges } from './cluster-changes.ts';
-import { findApiDegradations } from './conditions.ts';
 import { compareDesignChange } from './design-change.ts';
 import { describeConfirmedLosses, describeDesignWeaknesses } from './findings.ts';
 import { healthCheckResults } from './health-check-results.ts';
 import { summarizeBackgroundLoad } from './load.ts';
-import { outageResults } from './outage-results.ts';
 import { probeResults } from './probe-results.ts';
+import { outageFieldsOf, promiseFieldsOf, workloadFieldsOf } from './result-fields.ts';
 import { medianScenarioOverheadMs, summarizeNoise, summarizeProvision } from './run-summary.ts';
 import { vipResult } from '../verdict/vip-results.ts';
 
@@ -131,39 +125,6 @@ function scenarioResultWithoutCauses(
 function faultFieldsOf(record: ScenarioRecord): Pick<ScenarioResult, 'faults' | 'caveats'> {
   const caveats = eventsOfType(record.events, 'note').flatMap(({ isCaveat, text }) => (isCaveat ? text : []));
   return { faults: faultResults(record), ...(caveats.length > 0 && { caveats }) };
-}
-
-function outageFieldsOf(record: ScenarioRecord): Pick<ScenarioResult, 'outages' | 'conditions'> {
-  const conditions = findApiDegradations(record);
-  return { outages: outageResults(record), ...(conditions.length > 0 && { conditions }) };
-}
-
-function promiseFieldsOf(
-  record: ScenarioRecord,
-  checks: readonly CheckResult[],
-  verdict: ScenarioResult['verdict'],
-): Pick<ScenarioResult, 'promises' | 'notJudged' | 'mispredicted'> {
-  const [promises, notJudged] = [promiseResults(record), listUnjudgedSubjects(record, checks)];
-  // The predictions do not apply after a failure, or after a fault that did not work as declared.
-  const mispredicted = verdict === 'pass' ? describeMispredictions(record) : [];
-  return {
-    ...(promises.length > 0 && { promises }),
-    ...(notJudged.length > 0 && { notJudged }),
-    ...(mispredicted.length > 0 && { mispredicted }),
-  };
-}
-
-function workloadFieldsOf(
-  record: ScenarioRecord,
-): Pick<ScenarioResult, 'bystanders' | 'applications' | 'workloads' | 'applicationWorkloads'> {
-  const [bystanders, applications] = [bystandersOf(record), applicationResults(record)];
-  const [workloads, own] = [workloadLossesOf(record), applicationWorkloads(record)];
-  return {
-    ...(own.length > 0 && { applicationWorkloads: own }),
-    ...(bystanders && { bystanders }),
-    ...(workloads.length > 0 && { workloads }),
-    ...(applications.length > 0 && { applications }),
-  };
 }
 
 function toIsoTimestamp(run: ScenarioRecord['run'], atMs: number): string {

@@ -4,7 +4,7 @@ import { memoize } from '../../util/memoize.ts';
 import { matchesWildcard } from '../../util/text.ts';
 import { faultSetsOf } from '../timeline/fault-sets.ts';
 import { isLossOfOnePlace } from '../timeline/fault-labels.ts';
-import { limitAppliesTo, parseLimit, SINGLE_FAILURES, type UserLimit } from './limits.ts';
+import { limitAppliesTo, parseLimit, SINGLE_FAILURES, type UserLimit, DEFAULT_LIMIT } from './limits.ts';
 import type { ScenarioResult } from '../result/result.ts';
 
 export const limitsInForce = memoize(
@@ -33,13 +33,17 @@ function hasOnlySingleFailures(record: ScenarioRecord): boolean {
 }
 
 /** Users expect a limit on `api` to cover reads and writes, so the result lists those that have none. */
-export function limitFieldsOf(record: ScenarioRecord): Pick<ScenarioResult, 'limits' | 'leftOutOfLimits'> {
+export function limitFieldsOf(
+  record: ScenarioRecord,
+): Pick<ScenarioResult, 'limits' | 'hasDefaultLimit' | 'leftOutOfLimits'> {
   const limits = limitsInForce(record);
   const has = (capability: ProbedCapability): boolean =>
     limits.some(({ subject }) => limitAppliesTo(subject, { name: capability, capability }));
   const open = has('api') ? (['api-read', 'api-write'] as const).filter((one) => !has(one)) : [];
   return {
     ...(limits.length > 0 && { limits: limits.map(({ text }) => text) }),
+    ...(record.started.hasDefaultLimit &&
+      limits.some(({ text }) => text === DEFAULT_LIMIT) && { hasDefaultLimit: true }),
     ...(open.length > 0 && { leftOutOfLimits: open }),
   };
 }

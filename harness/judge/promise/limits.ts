@@ -1,9 +1,11 @@
 // Parses the limits that users set for their clients, such as "api-access outage 15s in single-failures" or "logapi availability 99.5%".
+import type { Description } from '../../domain/description.ts';
+import { hasOwnDesign } from '../../domain/facts.ts';
 import {
   API_ACCESS_CAPABILITIES,
   API_ACCESS_SUBJECT,
-  BYSTANDERS_LIMIT_SUBJECT,
   type ProbedCapability,
+  WATCHED_LIMIT_SUBJECTS,
 } from '../../record/capabilities.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -42,7 +44,7 @@ export function parseLimit(text: string): UserLimit {
     ) ?? [];
   const value = kind === 'availability' ? parsePercentAsShare(amount) : parseDurationMs(amount);
   const fits =
-    kind === 'loss' ? subject === 'data' : subject !== BYSTANDERS_LIMIT_SUBJECT || kind === 'outage';
+    kind === 'loss' ? subject === 'data' : !WATCHED_LIMIT_SUBJECTS.includes(subject) || kind === 'outage';
   if (value !== undefined && fits)
     return {
       text,
@@ -109,6 +111,38 @@ export function limitAppliesTo(subject: string, { name, capability, partOf }: Na
 export function outageLimitMs(limits: readonly UserLimit[], series: NamedSeries): number | undefined {
   const own = limits.filter(({ subject, kind }) => kind === 'outage' && limitAppliesTo(subject, series));
   return own.length === 0 ? undefined : Math.min(...own.map(({ value }) => value));
+}
+
+/** This is the shortest usual grace period of a node. */
+export const DEFAULT_LIMIT = `${API_ACCESS_SUBJECT} outage 40s in ${SINGLE_FAILURES}`;
+
+/** Returns the default limit, unless the design is holdfast's own, or the user has limited the API's outages in this scenario. */
+export function defaultLimitFor(
+  topology: Description,
+  limits: readonly string[],
+  scenario?: string,
+): string | undefined {
+  const isSet = limits
+    .map(parseLimit)
+    .some(
+      ({ subject, kind, scenarios = ['*'] }) =>
+        subject === API_ACCESS_SUBJECT &&
+        kind === 'outage' &&
+        scenarios.some((name) => name === SINGLE_FAILURES || matchesWildcard(scenario ?? '', name)),
+    );
+  return isSet || hasOwnDesign(topology) ? undefined : DEFAULT_LIMIT;
+}
+
+/** Returns how long a single failure may take the API away, by the user's limits or else the default. */
+export function singleFailureLimitMs(limits: readonly string[], scenario = ''): number {
+  const applying = limits
+    .map(parseLimit)
+    .filter(({ scenarios = ['*'] }) =>
+      scenarios.some((name) => name === SINGLE_FAILURES || matchesWildcard(scenario, name)),
+    );
+  const hasOwn = applying.some(({ subject, kind }) => subject === API_ACCESS_SUBJECT && kind === 'outage');
+  const all = hasOwn ? applying : [...applying, parseLimit(DEFAULT_LIMIT)];
+  return outageLimitMs(all, { name: 'api-write', capability: 'api-write' }) ?? Infinity;
 }
 
 /** The checks of a watch that has limits. */

@@ -20,7 +20,7 @@ const dataLossSchema = readonlyObject({
 });
 
 const wholePartSchema = readonlyObject({
-  part: z.enum(['one cluster', 'secret', 'watches', 'pods', 'redundancy']),
+  part: z.enum(['one cluster', 'secret', 'watches', 'pods', 'nodes', 'workloads', 'redundancy', 'clients']),
   holds: z.boolean().optional().describe('absent if it could not be checked'),
   text: z.string(),
 });

@@ -132,6 +132,10 @@ const faultSetImpactSchema = failureResultSchema
   .unwrap()
   .pick({ label: true, failover: true, outcome: true, because: true, twoHoldersMs: true })
   .extend({
+    isBeyondHosts: z
+      .literal(true)
+      .optional()
+      .describe('set if more requests to DNS or a Service failed than the lost pods explain'),
     faults: z
       .array(
         z.object({ label: z.string(), event: z.string(), hosts: z.array(z.string()).readonly() }).readonly(),

@@ -16,6 +16,7 @@ import { watchResultFields } from './cluster-changes.ts';
 import { designChangeResultSchema } from './design-change.ts';
 import { drillSchema } from './drill.ts';
 import { healthCheckResultFields } from './health-check.ts';
+import { heartbeatsSchema } from './heartbeats.ts';
 import { impactSchema } from './impact.ts';
 import { loadResultSchema } from './load.ts';
 import { noiseSummarySchema } from './measurement.ts';
@@ -114,6 +115,8 @@ const scenarioResultSchema = readonlyObject({
   limits: readonlyArray(z.string())
     .optional()
     .describe('your limits that apply to this scenario, as given; absent without any'),
+  hasDefaultLimit: z.literal(true).optional().describe('set if the limit on api-access is the default'),
+  heartbeats: heartbeatsSchema,
   leftOutOfLimits: readonlyArray(z.string())
     .optional()
     .describe('set if a limit is on api, and none on these subjects: api-read, api-write'),

@@ -14,6 +14,7 @@ const findingSchema = z
     what: z.string().describe('what was found'),
     consequence: z.string().describe('what it leads to'),
     remedy: z.string().describe('what to change'),
+    outageMs: durationMsSchema.optional().describe('how long a single failure can take the API away'),
     proof: z.string().optional().describe('what holdfast read or requested to confirm it'),
     refuted: z
       .string()

@@ -19,11 +19,12 @@ const CLIENT_NAMES: Readonly<Partial<Record<ProbedCapability, string>>> = {
 };
 
 export const OPEN_CONNECTIONS = 'API on open connections';
+export const HEARTBEATS = 'heartbeats of nodes';
 
 const VIOLATION_SUBJECT_NAMES: Readonly<Partial<Record<ViolationSubject, string>>> = {
   takeover: 'takeover of the VIP',
   'two holders': 'two holders of the VIP',
-  nodes: 'nodes not Ready',
+  nodes: HEARTBEATS,
   survivor: 'the host that took over',
 };
 

@@ -194,6 +194,7 @@ function lintFailureDetection({ name, check, servers }: BalancerBackend): Unloca
     findings.push({
       id: 'balancer-notices-late',
       severity: isSilentSlow ? 'weakness' : 'note',
+      ...(Number.isFinite(hungMs) && { outageMs: hungMs }),
       what: `${name} notices a ${isSilentSlow ? 'silent host' : 'hanging apiserver'} after up to ${(isSilentSlow ? silentMs : hungMs) / 1000} s`,
       consequence: 'until then, some new clients are sent to it and wait',
       remedy: isSilentSlow

@@ -1,7 +1,7 @@
 // Checks how a load balancer fits with the other programs on its host: keepalived and the apiserver.
 import { findApiBackends } from '../../config/haproxy/api-backends.ts';
 import { programOfCommand } from '../../config/keepalived/keepalived-scripts.ts';
-import type { BalancerFile } from '../../domain/balancer.ts';
+import { type BalancerFile, servesOtherHosts } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { API_PORT } from '../../domain/ports.ts';
 import { valueIfRead, type KnownClusterFacts } from '../../domain/snapshot.ts';
@@ -53,7 +53,9 @@ function lintUnmonitoredBalancer(
   isRunning: boolean,
 ): LintFinding[] {
   const { file, program, ports } = balancer;
-  const serving = findApiBackends([balancer]);
+  const serving = findApiBackends([balancer]).filter(
+    ({ backend: { frontends } }) => frontends.length === 0 || frontends.some(servesOtherHosts),
+  );
   const own = instances.filter(({ host }) => !isRunning || file.startsWith(`${host}:`));
   const scripts = own.flatMap(({ trackScripts }) => trackScripts);
   const checked = {

@@ -16,9 +16,18 @@ export const BALANCER_STARTUP_RULES = defineRuleSet({
       'The file does not end with a line break.',
       'Add a line break at the end.',
     ),
+    'balancer-needs-folder': noteRule(
+      'The stats socket of HAProxy is in a folder below /run.',
+      'Make sure that the package or tmpfiles.d creates that folder at each boot.',
+    ),
   },
-  check: ({ balancers }) =>
-    balancers.flatMap((one) => one.refusals.map((refusal) => rejectedLineFinding(one, refusal))),
+  check: ({ balancers, access }) =>
+    balancers.flatMap((one) =>
+      one.refusals
+        // On a host, the folder most likely comes from the package.
+        .filter(({ kind }) => kind !== 'needs-folder' || access === undefined)
+        .map((refusal) => rejectedLineFinding(one, refusal)),
+    ),
 });
 
 function rejectedLineFinding(
@@ -41,6 +50,13 @@ function rejectedLineFinding(
         severity: 'note',
         ...found,
         consequence: 'HAProxy 2.3 and newer take the file for truncated, and do not start',
+      };
+    case 'needs-folder':
+      return {
+        id: 'balancer-needs-folder',
+        severity: 'note',
+        ...found,
+        consequence: 'HAProxy starts only if something creates that folder at each boot',
       };
     default:
       return {

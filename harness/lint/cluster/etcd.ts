@@ -17,6 +17,10 @@ export const ETCD_STATUS_RULES = defineRuleSet({
       'The database has reached 80 % of its quota.',
       'Defragment, delete objects, or raise the quota.',
     ),
+    'etcd-quota-small': weaknessRule(
+      'The quota of the database is less than a quarter of the default of 2 GiB.',
+      'Raise --quota-backend-bytes, or remove it.',
+    ),
     'etcd-versions-differ': weaknessRule('The members run different versions.', 'Finish the upgrade.'),
   },
   check: ({ etcdStatus }) => ({ findings: lintEtcd(etcdStatus), checked: [describeEtcd(etcdStatus)] }),
@@ -25,6 +29,7 @@ export const ETCD_STATUS_RULES = defineRuleSet({
 const MIB = 1024 * 1024;
 /** The database counts as nearly full from this share of its quota. */
 const NEARLY_FULL_QUOTA_SHARE = 0.8;
+const DEFAULT_QUOTA_BYTES = 2048 * MIB;
 /** A defragmentation helps if less than this share of the database is in use. */
 const FRAGMENTED_BELOW_USED_SHARE = 0.7;
 const DEFRAGMENT_ORDER_ADVICE =
@@ -49,6 +54,7 @@ export function lintEtcd({ members, alarms, database }: EtcdStatus): readonly Li
   return [
     ...(versions.length > 1 ? [differ] : []),
     ...alarms.map(etcdAlarmFinding),
+    ...lintQuota(members),
     ...[...members, ...(database ? [database] : [])].flatMap(lintDatabaseSize),
   ];
 }
@@ -80,6 +86,20 @@ function etcdAlarmFinding({ alarm, host }: EtcdStatus['alarms'][number]): LintFi
       : 'replace the member whose data differs (etcd.io: "Data Corruption")',
     seenIn: isFull ? FULL_DATABASE_INCIDENT_URLS : CORRUPTION_INCIDENT_URLS,
   };
+}
+
+/** Nobody chooses so little on purpose: it is a wrong unit or a lost digit. */
+function lintQuota(members: readonly EtcdMemberState[]): readonly LintFinding[] {
+  const small = members.filter(({ quotaBytes = Infinity }) => quotaBytes < DEFAULT_QUOTA_BYTES / 4);
+  return small.slice(0, 1).map(({ quotaBytes = 0 }) => ({
+    id: 'etcd-quota-small',
+    severity: 'weakness',
+    ...atLocations(small.map(({ host }) => host)),
+    what: `etcd's database may grow only to ${formatMebibytes(quotaBytes)}`,
+    consequence: 'when it is full, the API rejects every write',
+    remedy: `set quota-backend-bytes to at least ${DEFAULT_QUOTA_BYTES}, which is the default of 2 GiB`,
+    seenIn: FULL_DATABASE_INCIDENT_URLS,
+  }));
 }
 
 export function lintDatabaseSize({

@@ -31,6 +31,7 @@ export const NETWORK_PATH_RULES = defineRuleSet({
       'Set the MTU that the network carries.',
     ),
   },
+  borrows: ['vip-blocked'],
   check: (snapshot) => {
     const inspected = inspectedClusterOf(snapshot);
     const closed = inspected.paths.filter((path) => !path.isOpen && shouldReportBlockedPath(inspected, path));
@@ -86,6 +87,9 @@ function shouldReportBlockedPath(
   // A network policy may block all apiservers for pods on purpose. An apiserver that the node cannot reach either is reported for the node.
   if (kind === 'apiserver-from-pod')
     return reachesAnother && open.some((other) => other.kind === 'apiserver' && other.to === to);
+  // A balancer may listen only on the VIP, or be down. Then no host reaches it.
+  if (kind === 'balancer')
+    return paths.some((other) => other.kind === kind && other.to === to && other.isOpen);
   if (kind !== 'apiserver') return true;
   // An apiserver that is down has its own finding.
   if (apiservers.find(({ host }) => host === to)?.answers.every(({ outcome }) => outcome === 'silent'))
@@ -104,10 +108,11 @@ function describeBlockedPath(
   const tcp = { proof, remedy: `open ${target} for ${all}: check firewalls and routes` };
   switch (kind) {
     case 'apiserver':
+    case 'balancer':
       return {
         ...tcp,
-        id: 'path-to-apiserver',
-        what: `${all} cannot reach the apiserver on ${to}`,
+        id: kind === 'balancer' ? 'vip-blocked' : 'path-to-apiserver',
+        what: `${all} cannot reach the ${kind === 'balancer' ? 'load balancer' : 'apiserver'} on ${to}`,
         consequence: `${all} would have no API`,
         shows: { when: 'takeover', hosts: [to] },
       };

@@ -120,6 +120,12 @@ function pinnedClientDefects(
   const only = soleApiserverAmong(inspected, servers);
   if (!only || only.host === host) return [];
   const client = host === undefined ? who : `${who} on ${host}`;
+  // A name that is meant for all apiservers may lead to one.
+  const name = hostFactsOfKind(inspected, 'server')
+    .filter(([on, , path]) => `${on}:${path}` === where)
+    .map(([, , , url = '']) => url.replace(/^.*\/\/|[:/].*$/g, ''))
+    .find((one) => /^[a-z]/i.test(one) && !namesAndAddressesOf(inspected, only.host).includes(one));
+  const ofName = `let ${name} lead to this host or to a balancer in /etc/hosts, then restart ${who}; a pod must be created anew, because it keeps its copy of that file`;
   const address =
     pinnedKubeconfigDefects(inspected).length > 0
       ? 'an address that leads to all apiservers, and is in their certificates'
@@ -134,7 +140,7 @@ function pinnedClientDefects(
       what: `${client} depends on ${only.host} alone`,
       consequence: API_LOSS_EFFECT_BY_CLIENT.get(who) ?? `${client} loses the API`,
       proof: `${where} leads to ${only.server}`,
-      remedy: REMEDY_BY_CLIENT.get(who) ?? `let it use ${address}${restart}`,
+      remedy: REMEDY_BY_CLIENT.get(who) ?? (name ? ofName : `let it use ${address}${restart}`),
       shows: { when: 'loss', hosts: [only.host], program: 'kube-apiserver' },
     },
   ];

@@ -36,6 +36,7 @@ export function lintControlPlaneEndpoint(
   { endpoint, advertised: ofFile }: InstallerFile,
   all: readonly InstallerFile[],
   vips: readonly string[],
+  { balancerPort, apiserverAddresses = [] }: KnownClusterFacts,
 ): UnlocatedInstallerFinding[] {
   if (!endpoint) return [];
   const { key, address } = endpoint;
@@ -43,7 +44,12 @@ export function lintControlPlaneEndpoint(
     ...ownAddresses,
     ...(advertised ? [advertised.address] : []),
   ]);
-  if (address !== undefined && (!own.includes(address) || vips.includes(address))) return [];
+  if (address !== undefined && (![...own, ...apiserverAddresses].includes(address) || vips.includes(address)))
+    return [];
+  const [vip] = vips;
+  const port = balancerPort ?? endpoint.port;
+  const shared =
+    vip === undefined ? 'a VIP or a load balancer' : port ? `${bracketIfIpv6(vip)}:${port}` : vip;
   // The file does not show which of two equal values is the wrong one.
   const otherReading =
     ofFile && ofFile.address === address
@@ -59,7 +65,7 @@ export function lintControlPlaneEndpoint(
           ? `${key} is not set`
           : `${key} is ${address}, ${otherReading ? 'which one control-plane node also advertises as its own' : 'the address of one control-plane node'}`,
       consequence: 'nodes and clients lose the API with that host',
-      remedy: `set ${key} to ${vips[0] ?? 'a VIP or a load balancer'}${otherReading}`,
+      remedy: `set ${key} to ${shared}${otherReading}`,
     },
   ];
 }
@@ -88,6 +94,26 @@ export function lintEndpointPort(
       remedy: isDirect
         ? `set ${key} to https://${bracketIfIpv6(address)}:${apiPort}`
         : `use the port of the load balancer in ${key}, or let the load balancer listen on port ${port}`,
+    },
+  ];
+}
+
+/** Without a port, the endpoint has that of the apiservers. */
+export function lintEndpointPastBalancer(
+  { endpoint }: InstallerFile,
+  { vips = [], balancerPort, apiPort = API_PORT, isApiserverUnchecked }: KnownClusterFacts,
+): UnlocatedInstallerFinding[] {
+  const { key = '', address = '', port = apiPort } = endpoint ?? {};
+  const isPast = vips.includes(address) && port === apiPort && (balancerPort ?? apiPort) !== apiPort;
+  if (!isPast || !isApiserverUnchecked) return [];
+  return [
+    {
+      id: 'endpoint-passes-balancer-by',
+      severity: 'weakness',
+      about: { programs: ['kubeadm'], text: key },
+      what: `${key} leads to port ${port} of the VIP, past the load balancer on port ${balancerPort}, and keepalived does not check the apiserver on its own host`,
+      consequence: "if the holder's apiserver fails, the VIP stays there, and nodes and clients lose the API",
+      remedy: `set ${key} to ${bracketIfIpv6(address)}:${balancerPort}`,
     },
   ];
 }

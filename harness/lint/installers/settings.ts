@@ -1,5 +1,6 @@
 // Checks the settings of kubeadm, k3s, RKE2 and Talos that affect availability. It finds the same defects as on a running cluster, but
 // before the cluster is built.
+import { isIP } from 'node:net';
 import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
@@ -9,13 +10,20 @@ import {
   lintAdvertisedAddress,
   lintCertificateNames,
   lintControlPlaneEndpoint,
+  lintEndpointPastBalancer,
   lintEndpointPort,
   lintJoinAddress,
   lintNodeSpecificArgs,
   type UnlocatedInstallerFinding,
 } from './addresses.ts';
 import { clusterFactsOfSnapshot } from '../cluster-facts.ts';
-import { mergeRuleSetResults, mistakeRule, type RuleSetResult, defineRuleSet } from '../rule.ts';
+import {
+  mergeRuleSetResults,
+  mistakeRule,
+  type RuleSetResult,
+  defineRuleSet,
+  weaknessRule,
+} from '../rule.ts';
 
 export const INSTALLER_RULES = defineRuleSet({
   subject: 'Installers',
@@ -32,6 +40,10 @@ export const INSTALLER_RULES = defineRuleSet({
     'endpoint-wrong-port': mistakeRule(
       'The endpoint of the API is the VIP, with a port on which nothing listens.',
       'Use the port of the apiservers or of the load balancer.',
+    ),
+    'endpoint-passes-balancer-by': weaknessRule(
+      "The endpoint of the API is the VIP with the apiservers' port, but keepalived checks only the load balancer.",
+      'Use the port of the load balancer.',
     ),
   },
   borrows: [
@@ -62,7 +74,8 @@ function lintInstaller(
   const vips = [...(known.vips ?? []), ...all.flatMap(({ vip }) => vip ?? [])];
   const findings: readonly UnlocatedInstallerFinding[] = [
     ...lintAdvertisedAddress(one, vips),
-    ...lintControlPlaneEndpoint(one, all, vips),
+    ...lintControlPlaneEndpoint(one, all, vips, known),
+    ...lintEndpointPastBalancer(one, known),
     ...lintEndpointPort(one, all, known),
     ...lintJoinAddress(one, all, vips),
     ...lintNodeSpecificArgs(one),
@@ -77,12 +90,17 @@ function lintInstaller(
       remedy: 'remove leader-elect from its arguments',
     })),
   ];
+  const { address = '' } = one.endpoint ?? {};
+  const isUnknownName =
+    /^[a-z]/i.test(address) && !isIP(address) && ![...vips, 'localhost'].includes(address);
+  const isPinned = findings.some(({ id }) => id === 'pinned-to-one-apiserver');
   return {
     findings: findings.map((finding) => ({ ...finding, where: file })),
     files: [file],
     checked: [`${file}: the addresses, etcd and leader election of ${program}`],
     notChecked: [
       ...placeholders.map((key) => `${file}: ${key}, which is a placeholder`),
+      ...(isUnknownName && !isPinned ? [`${file}: whether ${address} is only one host`] : []),
       `${file}: its other settings; for the running cluster, use holdfast lint --context <name>`,
     ],
   };

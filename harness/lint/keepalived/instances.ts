@@ -80,8 +80,8 @@ export const VRRP_INSTANCE_RULES = defineRuleSet({
       'preempt_delay also delays the move after a failed check.',
       'Remove preempt_delay, or the weight.',
     ),
-    'adverts-slow': noteRule(
-      'A dead holder is replaced after more than 15 s.',
+    'adverts-slow': weaknessRule(
+      'A dead holder is replaced after more than 15 s. Within your limit for single failures, this is a note.',
       'Set advert_int 1 on every host.',
     ),
     'no-garp-refresh': noteRule(
@@ -140,6 +140,7 @@ function lintVrrpInstance(
     addFinding({
       id: 'adverts-slow',
       severity: 'note',
+      outageMs: Math.round(masterDownMs(instance)),
       what: `vrrp_instance ${name} has advert_int ${instance.advertIntervalS}`,
       consequence: `a dead holder is replaced after more than ${3 * instance.advertIntervalS} s, so leaders lose their leases too`,
       remedy:

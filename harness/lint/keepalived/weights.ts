@@ -73,39 +73,57 @@ function areElectionSettingsKnown({ incomplete = false, placeholders = [] }: Vrr
   );
 }
 
-/** Reports weights that are too small to make another host take over when a check fails on the VIP holder. */
+/** Reports weights that are too small to make the next host take over, as the check fails on one holder after another. */
 function lintVirtualRouterWeights(given: readonly VrrpInstance[], placeOf: VrrpLocator): LintFinding[] {
   // Assume preemption. nopreempt has its own finding, and fixing that should not reveal a weight problem that went unreported.
-  const peers = given.map((one): VrrpInstance => ({ ...one, preempt: true }));
-  const best = electVrrpMaster(peers);
-  if (!best || best.priority === ADDRESS_OWNER_PRIORITY) return [];
-  const hosts = new Set(peers.map(({ host }) => host));
-  if (hosts.size < 2 || hosts.size < peers.length) return [];
-  const { trackScripts, otherChecks = [] } = best;
+  let peers = given.map((one): VrrpInstance => ({ ...one, preempt: true }));
+  if (new Set(peers.map(({ host }) => host)).size < peers.length) return [];
+  const former: VrrpInstance[] = [];
+  while (peers.length > 1) {
+    const holder = electVrrpMaster(peers);
+    if (!holder || holder.priority === ADDRESS_OWNER_PRIORITY) break;
+    const findings = lintWeightsOfHolder(holder, peers, former, placeOf);
+    if (findings.length > 0) return findings;
+    former.push(holder);
+    peers = peers.filter((one) => one !== holder);
+  }
+  return [];
+}
+
+/** @param former the hosts that held the VIP before, and have failed */
+function lintWeightsOfHolder(
+  holder: VrrpInstance,
+  peers: readonly VrrpInstance[],
+  former: readonly VrrpInstance[],
+  placeOf: VrrpLocator,
+): LintFinding[] {
+  const { trackScripts, otherChecks = [] } = holder;
   const others = otherChecks.filter(({ kind }) => kind !== 'file');
   return [...trackScripts, ...others].flatMap((check): LintFinding[] => {
     if (check.weight === 0 || check.reverse) return [];
     const candidates = peers.map((instance): VrrpCandidate => {
       return {
         instance,
-        priority: priorityForCheckResults(instance, (one) => instance !== best || one !== check),
+        priority: priorityForCheckResults(instance, (one) => instance !== holder || one !== check),
       };
     });
-    if (!simulateVrrpElection(candidates, () => true, best.host).includes(best.host)) return [];
-    const lowered = priorityForCheckResults(best, (one) => one !== check);
-    const next = Math.max(...candidates.flatMap((one) => (one.instance === best ? [] : [one.priority])));
-    const left = `${best.host} still has priority ${lowered} when ${check.name} fails`;
+    if (!simulateVrrpElection(candidates, () => true, holder.host).includes(holder.host)) return [];
+    const lowered = priorityForCheckResults(holder, (one) => one !== check);
+    const next = Math.max(...candidates.flatMap((one) => (one.instance === holder ? [] : [one.priority])));
+    const left = `${holder.host} still has priority ${lowered} when ${check.name} fails`;
     const how = lowered === next ? `the same as the next host` : `while the next host has ${next}`;
-    const missing = lowered - next + 1;
+    // The last host must also outrank the first when the checks of all others fail.
+    const priorities = [...former, ...peers].map((one) => priorityForCheckResults(one, () => true));
+    const missing = Math.max(...priorities) - Math.min(...priorities) + 1 - Math.abs(check.weight);
     const enough = check.weight < 0 ? check.weight - missing : check.weight + missing;
     return [
       {
         id: lowered === next ? 'weight-makes-equal' : 'weight-too-small',
         severity: 'mistake',
-        where: placeOf(best, 'command' in check ? check : undefined),
+        where: placeOf(holder, 'command' in check ? check : undefined),
         what: `${left}, ${how}`,
-        consequence: 'a failed check does not move the VIP',
-        remedy: `make the weight at least ${missing} larger (${enough}), or the difference between the priorities smaller`,
+        consequence: `${former.length > 0 ? `after ${holder.host} has taken over, ` : ''}a failed check does not move the VIP`,
+        remedy: `make the weight at least ${missing} larger (${enough}) on every host, or the differences between the priorities smaller`,
       },
     ];
   });

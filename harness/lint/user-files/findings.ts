@@ -104,7 +104,10 @@ const SETTING_BY_RULES: readonly (readonly [ids: readonly string[], setting: Fil
   ],
   [['certificate-not-for-clients'], { programs: ['kubeadm'], pattern: /certSANs|controlPlaneEndpoint/ }],
   [['certificate-expires'], { programs: ['kubeadm'], pattern: /ValidityPeriod/ }],
-  [['etcd-alarm', 'etcd-nearly-full'], { programs: ['etcd'], pattern: /quota[-_]backend[-_]bytes/i }],
+  [
+    ['etcd-alarm', 'etcd-nearly-full', 'etcd-quota-small'],
+    { programs: ['etcd'], pattern: /quota[-_]backend[-_]bytes/i },
+  ],
   [[...idsOf(APISERVER_RULES), 'apiserver-not-ready'], { programs: ['kube-apiserver'] }],
 ];
 

@@ -13,6 +13,7 @@ import type {
   Sample,
   LedgerWatchEvent,
 } from '../../record/events.ts';
+import type { HeartbeatEvent } from '../../record/heartbeats.ts';
 import type {
   ConsistencyCheckCounts,
   WorkloadLeaseEvent,
@@ -116,6 +117,8 @@ export interface ClusterWatchConfig {
   readonly pods?: string;
   /** Whether to watch the leases of workloads too. */
   readonly withLeases?: boolean;
+  /** Whether to watch the Leases of nodes too. */
+  readonly withHeartbeats?: boolean;
   /** Whether to watch Deployments and StatefulSets too. */
   readonly withReplicas?: boolean;
   /** If set, the prober checks that the answers of these servers and of the endpoint are consistent with its writes. */
@@ -142,6 +145,7 @@ export type ProberEvent = WithoutTimestamp<
   | LedgerWatchEvent
   | ClusterWatchEvent
   | NodeStateEvent
+  | HeartbeatEvent
   | PodStateEvent
   | LeaderLeaseEvent
   | EtcdMemberEvent

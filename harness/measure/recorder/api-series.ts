@@ -13,7 +13,7 @@ import type { KubeconfigConnection } from '../../kube/login/access.ts';
 import type { KubeconfigServer } from '../../kube/login/kubeconfig.ts';
 import type { Description, HostPlan } from '../../domain/description.ts';
 import { bracketIfIpv6, releaseFactsOf } from '../../domain/facts.ts';
-import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
+import { NON_NODE_LEASES_PATH, NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
 import { REPLICATED_WORKLOAD_PATHS } from '../../domain/workloads/owners.ts';
 import { type ProbePace, type RequestedProbePace } from '../../domain/pace.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
@@ -277,8 +277,10 @@ export async function planClusterWatch(
   const { elections } = releaseFactsOf(topology);
   const paths = ['/api/v1/nodes', SYSTEM_PODS_PATH, elections];
   const watchable = areWatchable(client, Object.values(REPLICATED_WORKLOAD_PATHS));
-  const [seesAll, withLeases = false, ...answers] = await Promise.all(
-    ['/api/v1/pods', NON_NODE_LEASES_PATH, ...paths].map((path) => isListable(client, path)),
+  const [seesAll, withLeases = false, withHeartbeats = false, ...answers] = await Promise.all(
+    ['/api/v1/pods', NON_NODE_LEASES_PATH, NODE_LEASES_PATH, ...paths].map((path) =>
+      isListable(client, path),
+    ),
   );
   const refused = paths.find((_, index) => !answers[index]);
   const speaksHttp2 = definitions.some(({ httpVersion }) => httpVersion === '2');
@@ -300,6 +302,7 @@ export async function planClusterWatch(
       servers,
       elections,
       ...(!seesAll && { pods: SYSTEM_PODS_PATH }),
+      withHeartbeats,
       withLeases,
       withReplicas,
       withVersion: true,

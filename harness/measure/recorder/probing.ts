@@ -9,7 +9,7 @@ import { areWatchable, isListable } from '../../kube/calls.ts';
 import type { KubeCredentials } from '../../kube/client.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { hasOwnDesign, leaderElectionListPath, releaseFactsOf, tlsServerNameOf } from '../../domain/facts.ts';
-import { NON_NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
+import { NON_NODE_LEASES_PATH, NODE_LEASES_PATH } from '../../domain/heartbeats.ts';
 import { REPLICATED_WORKLOAD_PATHS } from '../../domain/workloads/owners.ts';
 import type { ProbePace } from '../../domain/pace.ts';
 import type { JournalWriter, ProbeDefinition } from '../../record/events.ts';
@@ -260,6 +260,7 @@ async function observerProberOptions({ testbed, cluster, windows, pace }: Measur
       serverName: tlsServerNameOf(cluster.topology),
       timeoutMs: pace?.timeoutMs,
       elections: leaderElectionListPath(cluster.topology),
+      withHeartbeats: await isListable(cluster, NODE_LEASES_PATH),
       withLeases: await isListable(cluster, NON_NODE_LEASES_PATH),
       withReplicas: await (cluster.topology.cluster.isLab
         ? isListable(cluster, REPLICATED_WORKLOAD_PATHS.StatefulSet)

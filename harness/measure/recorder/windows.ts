@@ -113,6 +113,8 @@ function lastingStateKey(event: JournalEvent): readonly [subject: string, isOver
       return [`pod ${event.pod}`, event.deleted === 'gone'];
     case 'node':
       return [`node ${event.node}`, event.deleted === true];
+    case 'heartbeat':
+      return [`heartbeat ${event.node}`, false];
     case 'lease':
     case 'lease.held':
       return [`lease ${event.lease}`, false];
@@ -142,5 +144,5 @@ function proberHostOf({ probes }: Extract<JournalEvent, { type: 'probes.started'
 function restampAsInitialState(atMs: number, event: JournalEvent): JournalEvent {
   if (event.type === 'vip.address' || event.type === 'arp.entry')
     return { ...event, atMs, source: 'snapshot' };
-  return { ...event, atMs };
+  return event.type === 'heartbeat' ? { ...event, atMs, gapMs: undefined } : { ...event, atMs };
 }

@@ -24,7 +24,7 @@ import { providerDefinition, topologyPurposeOf } from '../../lab/providers/provi
 import { type ApiLoad, parseLoad } from '../../measure/load/levels.ts';
 import { limitSubjectsOfCluster } from '../../measure/probes/selection.ts';
 import { defineUserProbe } from '../../measure/probes/user-probes.ts';
-import { BYSTANDERS_LIMIT_SUBJECT } from '../../record/capabilities.ts';
+import { WATCHED_LIMIT_SUBJECTS } from '../../record/capabilities.ts';
 import type { DesignChange } from '../../record/design-change.ts';
 import type { ProbeDefinition, SettingsOfRun, Shard, ShardOfRun } from '../../record/events.ts';
 import { assumedRolesFromTopology } from '../../scenario/assumed-roles.ts';
@@ -168,7 +168,10 @@ async function fillRequestDefaults(
   const { topology, warnings } = existing
     ? { topology: requireDescribedTopology(existing.topology), warnings: [] }
     : loadTopology(request.topology, topologyPurposeOf(kind));
-  requireMeasuredSubjects(limits, [...limitSubjectsOfCluster(topology, ownProbes), BYSTANDERS_LIMIT_SUBJECT]);
+  requireMeasuredSubjects(limits, [
+    ...limitSubjectsOfCluster(topology, ownProbes),
+    ...WATCHED_LIMIT_SUBJECTS,
+  ]);
   for (const text of request.abortWhen ?? []) {
     const why = unobservableReason(parseAbortCondition(text), topology);
     if (why !== undefined) throw new UsageError(`--abort-when ${why}`);

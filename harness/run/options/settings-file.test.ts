@@ -8,7 +8,7 @@ const SCHEMA = join(import.meta.dirname, '../../../docs/settings.schema.json');
 test('the example of holdfast init is valid', () => {
   const { probes, limits } = loadSettings(join(import.meta.dirname, '../../../fixtures/init/holdfast.yaml'));
   expect(probes).toEqual([]);
-  expect(limits).toEqual(['api-access outage 30s in single-failures']);
+  expect(limits).toEqual(['api-access outage 40s in single-failures']);
 });
 
 test('probes, queries and limits keep references to secrets as they are written', () => {

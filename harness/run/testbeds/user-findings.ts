@@ -4,6 +4,7 @@ import type { surveyHost } from '../../cluster/survey/host-survey.ts';
 import { readableUserFiles } from '../../config/lab-files/readable.ts';
 import { sectionsOnlyInUserFiles } from '../../config/lab-files/snapshot.ts';
 import type { Description } from '../../domain/description.ts';
+import { valueIfRead } from '../../domain/snapshot.ts';
 import type { UserFiles } from '../../domain/topology/user-files.ts';
 import type { Testbed } from '../../hosts/provider.ts';
 import { clusterFactsOfTopology } from '../../lint/cluster-facts.ts';
@@ -56,7 +57,7 @@ export async function lintUserLab(
   const files = readableUserFiles(userFiles);
   const applied = applyRules(snapshot);
   const inFiles = applyRules({
-    known: clusterFactsOfTopology(snapshot.design),
+    known: clusterFactsOfTopology(snapshot.design, valueIfRead(snapshot.vrrp)),
     ...sectionsOnlyInUserFiles(snapshot.design),
   });
   const further = inFiles.findings.filter(({ id }) => applied.findings.every((one) => one.id !== id));

@@ -11,7 +11,9 @@ import { outputLogPath } from '../../lab/provision/output-log.ts';
 import { Workshop } from '../../lab/provision/workshop.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
 import type { ClusterExamined, DrillStage } from '../../record/events.ts';
+import { MAX_PAUSE_MS } from '../../record/failure-groups.ts';
 import { keepPassedSecret } from '../../util/passed-secrets.ts';
+import { sleepFor } from '../../util/wait.ts';
 import { runCommandChecks } from '../command-checks.ts';
 import type { ExecuteScenarioOptions } from '../context.ts';
 import { waitForOpenOutages } from '../early-end.ts';
@@ -88,18 +90,21 @@ export class Drill {
     if (!this.#before || this.#hasFailed) return undefined;
     const limitsMs = [...(options.definition.limits ?? []), ...(options.limits ?? [])]
       .map(parseLimit)
-      .flatMap(({ kind, value }) => (kind === 'outage' ? value : []));
+      .flatMap(({ kind, value }) => (kind === 'outage' || kind === 'recovery' ? value : []));
     const wait = { returnedMs, untilMs: this.#faultMs + Math.max(0, ...limitsMs) };
+    const hasSucceeded = await this.#run('after');
+    const commandsEndedMs = options.clock.now();
     const { examined, whole } = await examineAfter(
       this.#examiner,
       this.#before,
-      (await this.#run('after')) ? wait : undefined,
+      hasSucceeded ? wait : undefined,
     );
     this.#examined = examined;
     if (!whole) return undefined;
     if (this.#examiner.without.length === 0)
       await waitForProbesToSucceed(options.measuring.live, options.signal);
     await waitForOpenOutages(options);
+    await waitForSteadyClients(options, commandsEndedMs);
     await runCommandChecks(options, this.#examiner.expected, 'after');
     return whole.hosts;
   }
@@ -120,6 +125,19 @@ export class Drill {
     this.#hasFailed ||= this.#runbook !== undefined && !(await runStage(this.#runbook, stage));
     return !this.#hasFailed;
   }
+}
+
+/** Long enough to see an API fail several times, with the longest pause that does not end an outage. */
+const MAX_RELAPSE_WAIT_MS = 4 * MAX_PAUSE_MS;
+
+async function waitForSteadyClients(
+  { measuring: { live }, clock, signal }: ExecuteScenarioOptions,
+  sinceMs: number,
+): Promise<void> {
+  const untilMs = clock.now() + MAX_RELAPSE_WAIT_MS;
+  const steadyMs = (): number => Math.max(sinceMs, live.clientFailedMs ?? 0) + MAX_PAUSE_MS;
+  while (clock.now() < Math.min(untilMs, steadyMs()))
+    await sleepFor(Math.min(untilMs, steadyMs()) - clock.now(), signal);
 }
 
 function withoutHosts(testbed: Testbed, names: readonly string[]): Testbed {

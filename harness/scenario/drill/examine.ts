@@ -1,4 +1,5 @@
 // Tries a cluster before and after a drill. Afterwards it tries again and again, until the cluster is whole or will not become so.
+import type { V1Deployment } from '@kubernetes/client-node';
 import type { Cluster } from '../../cluster/cluster.ts';
 import {
   createSteadyStatePoller,
@@ -6,6 +7,7 @@ import {
   type SteadyStateReport,
 } from '../../cluster/state/steady.ts';
 import { hostsWithRole } from '../../domain/description.ts';
+import { REPLICATED_WORKLOAD_PATHS, isHoldfastNamespace } from '../../domain/workloads/owners.ts';
 import {
   describeMembership,
   describeNewDefect,
@@ -15,7 +17,7 @@ import {
   isWholeBeforeSearch,
   wholePartsOf,
 } from '../../judge/verdict/drill/whole.ts';
-import { requestJson } from '../../kube/calls.ts';
+import { requestJson, listNodes, listObjectsAtPath } from '../../kube/calls.ts';
 import type { ClusterExamined } from '../../record/events.ts';
 import { scaleTimeout } from '../../util/timeout-scale.ts';
 import { sleepFor } from '../../util/wait.ts';
@@ -48,11 +50,19 @@ export async function examineBefore({
   recorder,
   clock,
 }: Examiner): Promise<ClusterExamined> {
-  const [etcd, defects] = await Promise.all([
+  const [etcd, defects, use] = await Promise.all([
     readEtcdViews(cluster.testbed, witnesses.secretKey),
     without.length > 0 ? undefined : findDefectsBefore(cluster),
+    readUseOfNodes(cluster),
   ]);
-  const before = { type: 'drill.examined', atMs: clock.now(), when: 'before', etcd, defects } as const;
+  const before = {
+    type: 'drill.examined',
+    atMs: clock.now(),
+    when: 'before',
+    etcd,
+    defects,
+    ...use,
+  } as const;
   recorder.append(before);
   return before;
 }
@@ -123,15 +133,43 @@ async function tryCluster({
   clock,
   signal,
 }: Examiner): Promise<ClusterExamined> {
-  const [etcd, secret, watch, nodesWithoutPod] = await Promise.all([
+  const [etcd, secret, watch, nodesWithoutPod, use] = await Promise.all([
     readEtcdViews(cluster.testbed, witnesses.secretKey),
     witnesses.readSecret(expected),
     witnesses.tryWatch(expected, signal).catch(() => undefined),
     witnesses.tryPods(expected).catch(() => undefined),
+    readUseOfNodes(expected).catch(() => undefined),
     labelWorkers(expected).catch(() => undefined),
   ]);
   signal.throwIfAborted();
-  return { type: 'drill.examined', atMs: clock.now(), when: 'after', etcd, secret, watch, nodesWithoutPod };
+  return {
+    type: 'drill.examined',
+    atMs: clock.now(),
+    when: 'after',
+    etcd,
+    secret,
+    watch,
+    nodesWithoutPod,
+    ...use,
+  };
+}
+
+async function readUseOfNodes(cluster: Cluster): Promise<Pick<ClusterExamined, 'cordoned' | 'workloads'>> {
+  const [nodes, ...lists] = await Promise.all([
+    listNodes(cluster),
+    ...Object.entries(REPLICATED_WORKLOAD_PATHS).map(async ([kind, path]) =>
+      (await listObjectsAtPath<V1Deployment>(cluster, path))
+        .filter(({ metadata }) => !isHoldfastNamespace(metadata?.namespace ?? ''))
+        .map(
+          ({ metadata, status }) =>
+            [`${kind} ${metadata?.namespace}/${metadata?.name}`, status?.readyReplicas ?? 0] as const,
+        ),
+    ),
+  ]);
+  return {
+    cordoned: nodes.flatMap(({ metadata, spec }) => (spec?.unschedulable && metadata?.name) || []),
+    workloads: Object.fromEntries(lists.flat()),
+  };
 }
 
 /** A worker that the runbook has joined again lacks the label that holdfast's own pods select. */

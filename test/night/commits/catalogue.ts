@@ -14,8 +14,8 @@ export interface Commit {
 }
 
 export interface Harm {
-  /** The public fix or report after which the commit was written. docs/track-record.md links to it. */
-  readonly source: string;
+  /** The public fix or report after which the commit was written, if there is one. docs/track-record.md links to it. */
+  readonly source: string | undefined;
   /** Whether the scenario must fail. Otherwise a finding about the built cluster is enough. */
   readonly isMeasured: boolean;
   /** The file or the setting, as the first screen must name it. */
@@ -24,10 +24,10 @@ export interface Harm {
 
 const bad =
   (isMeasured: boolean) =>
-  (name: string, scenario: string, named: RegExp, source: string): Commit => ({
+  (name: string, scenario: string, named: RegExp, source?: string): Commit => ({
     name,
     scenario,
-    harm: { source: `https://github.com/${source}`, isMeasured, named },
+    harm: { source: source && `https://github.com/${source}`, isMeasured, named },
   });
 const [measured, surveyed] = [bad(true), bad(false)];
 
@@ -56,6 +56,10 @@ export const COMMITS: readonly Commit[] = [
     /kubeadm-config\.yaml|controlPlaneEndpoint/,
     'kubernetes-sigs/kubespray/pull/5150',
   ),
+  measured('firewall-forgets-workers', POWER, /Open port 8443 on cp-2/),
+  surveyed('third-priority-low', STOP, /still has priority 125/),
+  surveyed('one-dns-pod', STOP, /DNS of the cluster runs on cp-3 alone/),
+  surveyed('small-quota', STOP, /may grow only to 82 MiB/),
   { name: 'stats-page', scenario: STOP },
   { name: 'longer-idle-timeout', scenario: HANG },
   { name: 'other-router-id', scenario: STOP },

@@ -35,7 +35,7 @@ function ownCase(name: string): DrillCase {
 export const DRILLS: readonly DrillCase[] = [
   ...Object.entries(BAD_RUNBOOKS).map(([name, mistake]) => ({ ...ownCase(name), mistake })),
   ...['restore-all', 'one-member-expected'].map(ownCase),
-  ...['lose-two', 'replace-two'].map((name) => ({
+  ...['lose-two', 'replace-one', 'replace-two'].map((name) => ({
     name,
     scenario: example(`drills/${name}.scenario.yaml`),
     topology: example('lab.yaml'),

@@ -188,7 +188,18 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     },
   },
   'unreachable-webhook': { says: 'at least two replicas', like: 'dns-on-one-node' },
-  'node-keeps-lost-server': { says: 'like other clients', like: 'pinned-to-one-apiserver' },
+  'node-cannot-reach-api': {
+    says: 'Open port 8443 on cp-2',
+    shownBy: ['../cases/workers-cut-off-by-a-firewall'],
+    like: 'vip-blocked',
+  },
+  'node-keeps-lost-server': {
+    says: 'HTTP2_READ_IDLE_TIMEOUT_SECONDS=5 and HTTP2_PING_TIMEOUT_SECONDS=5',
+    shownBy: ['../cases/kubelet-keeps-dead-connection'],
+    follow: onMasters(`mkdir -p /etc/systemd/system/kubelet.service.d
+      printf '[Service]\\nEnvironment=HTTP2_READ_IDLE_TIMEOUT_SECONDS=5 HTTP2_PING_TIMEOUT_SECONDS=5\\n' > /etc/systemd/system/kubelet.service.d/ping.conf
+      systemctl daemon-reload`),
+  },
   'second-holder-cannot-serve': {
     says: 'Remove the weight from the health check',
     follow: onMasters(`edit ${CONF} '/^ *weight /d'`),

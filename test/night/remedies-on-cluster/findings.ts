@@ -132,13 +132,28 @@ const NEARLY_FULL: FollowedRemedy = {
     ...quota(40),
     'cp-a': `${quota(40)['cp-a'] ?? ''}; for key in $(seq 40); do [ ${status('DBSize')} -gt 35000000 ] || ${write('$key')}; sleep 0.2; done`,
   },
-  follow: quota(100),
+  follow: quota(2048),
 };
 
-const FULL = on('cp-a', 'etcd-alarm', 'then run etcdctl alarm disarm', [
-  `for _ in $(seq 100); do ${write('1')} || break; done`,
-  `ask_etcd compact --physical ${status('Revision')}; ask_etcd --endpoints ${ALL_MEMBERS} defrag; ask_etcd alarm disarm`,
-]);
+const FULL: FollowedRemedy = {
+  ids: ['etcd-alarm'],
+  says: 'then run etcdctl alarm disarm',
+  put: {
+    ...quota(100),
+    'cp-a': `${quota(100)['cp-a'] ?? ''}; for _ in $(seq 100); do ${write('1')} || break; done`,
+  },
+  follow: {
+    'cp-a': `ask_etcd compact --physical ${status('Revision')}; ask_etcd --endpoints ${ALL_MEMBERS} defrag; ask_etcd alarm disarm`,
+  },
+};
+
+/** FULL has put this defect in. */
+const SMALL_QUOTA: FollowedRemedy = {
+  ids: ['etcd-quota-small'],
+  says: 'at least 2147483648',
+  put: {},
+  follow: quota(2048),
+};
 
 const LOGIN = on('cp-b', 'login-rejected', 'flags and files for authentication', [
   'edit manifests/kube-apiserver.yaml /--client-ca-file/s/ca.crt/etcd\\\\/ca.crt/; rejects() { ! is_ready 2> /root/why && grep -q "logged in" /root/why; }; eventually rejects',
@@ -158,7 +173,7 @@ export const REMEDY_ROUNDS: readonly (readonly FollowedRemedy[])[] = [
     LOGIN,
     on('cp-c', 'apiserver-not-ready', 'can reach its port', [rule('-I', 6443), rule('-D', 6443)]),
   ],
-  [FULL],
+  [FULL, SMALL_QUOTA],
 ];
 
 /** Finding → where else its remedy is followed, or why it needs no trial. */

@@ -27,6 +27,7 @@ const upgrade = (name: string, minutes: number): Group => ({
 
 const BEHIND_BALANCER = [
   'stop-balancer-on-vip-holder',
+  'stop-balancer-on-each-holder',
   'hang-balancer-on-vip-holder',
   'every-standby-takes-over',
 ];
@@ -35,10 +36,10 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'nightly',
     scenarios: suite('nightly').filter((name) => !BEHIND_BALANCER.includes(name)),
-    minutes: 34,
+    minutes: 38,
     sharesLab: true,
   },
-  { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 4 },
+  { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 5 },
   {
     name: 'any-endpoint',
     scenarios: suite('any-endpoint').filter((name) => !suite('nightly').includes(name)),

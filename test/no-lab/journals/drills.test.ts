@@ -80,6 +80,17 @@ test.each<[Partial<ClusterExamined>, string]>([
   expect(judgeScenario(examinedAs(recordOf('restore-all'), fields)).verdict).toBe(verdict);
 });
 
+test.each<[Partial<ClusterExamined>, string]>([
+  [{ cordoned: ['worker-1'] }, 'nodes'],
+  [{ workloads: { 'Deployment kube-system/coredns': 0 } }, 'workloads'],
+])('a runbook that leaves %o has not brought back the %s', (fields, part) => {
+  const { verdict, drill } = judgeScenario(examinedAs(recordOf('replace-one'), fields));
+  expect([verdict, drill?.whole.filter(({ holds }) => holds === false).map((one) => one.part)]).toEqual([
+    'fail',
+    [part],
+  ]);
+});
+
 test('a drill whose writes were not read back does not pass', () => {
   const record = recordOf('restore-all');
   const events = record.events.filter(({ type }) => type !== 'ledger.read');

@@ -58,6 +58,7 @@ const OTHERS: Readonly<Record<string, readonly [journal: string, endS: number]>>
   'connections-from-the-vip': ['cases/etcd-followers-cannot-talk', 150],
   'holders-lose-each-other': ['cases/two-holders-and-a-mask', 45],
   'leader-lease-not-expired': ['recorded/v1.34.3-long-lease', 95],
+  'node-cannot-reach-api': ['cases/workers-go-unheard', 54],
   'node-keeps-lost-server': ['cases/workers-of-rke2-not-ready', 46],
   'own-apiserver-without-etcd': ['recorded/v1.34.3-stacked-etcd', 103],
   'vip-returns-too-early': ['cases/vip-returns-too-early', 27],

@@ -71,12 +71,12 @@ test.each([
   [
     'an outage of something else',
     { capabilities: ['service'], from: 0, forMs: 8_000 },
-    /(Unexplained: |knows no cause[^]*)sample app down/i,
+    /(Unexplained: |no known cause[^]*)sample app down/i,
   ],
   [
     'an outage long after it',
     { capabilities: ['api'], from: 0.8, forMs: 2_500 },
-    /(Unexplained: |knows no cause[^]*)API down for 2\.\d s/,
+    /(Unexplained: |no known cause[^]*)API down for 2\.\d s/,
   ],
   [
     'an outage that does not end',

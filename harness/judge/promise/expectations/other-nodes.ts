@@ -1,18 +1,18 @@
 // Finds the nodes that no fault affects, and whether they stay Ready. Their kubelets may reach the API by another route than holdfast's
 // probes, such as a load balancer on each node.
-import { kubernetesNodeHosts } from '../../../domain/description.ts';
-import { clusterTimerOf } from '../../../domain/facts.ts';
+import { clusterTimerOf, nodeGraceMs } from '../../../domain/facts.ts';
 import type { NodeStateEvent, ScenarioRecord } from '../../../record/events.ts';
+import { groupBy } from '../../../util/grouped.ts';
+import type { HeartbeatGap } from '../../result/heartbeats.ts';
+import { unaffectedNodes, ownHeartbeatGaps } from '../../timeline/heartbeats.ts';
 import {
   eventsOfType,
   type InjectedFault,
   injectedFaults,
-  controlPlaneNodesOf,
   probeSeriesOf,
 } from '../../timeline/scenario-view.ts';
 import { sortedByTime } from '../../timeline/streaks.ts';
 import type { Span } from '../../timeline/span.ts';
-import { damageFromFaults } from '../../../model/damage.ts';
 import { NODE_MONITOR_PERIOD_MS } from '../../../model/timers.ts';
 
 /** kubelet renews its lease every 10 s, and waits for up to 10 s for the answer (k8s.io/kubernetes, pkg/kubelet/kubelet.go). */
@@ -22,36 +22,45 @@ export interface NotReadyNode {
   readonly node: string;
   readonly ready: NodeStateEvent['ready'];
   readonly reason: string | undefined;
-  /** When Kubernetes marked the node as NotReady. */
+  /** When Kubernetes marked the node as NotReady, or else when its grace period ran out. */
   readonly atMs: number;
   /** When the node's kubelet stopped reporting, if missing reports are why the node became NotReady. */
   readonly silentFromMs: number;
   readonly readyAgainMs: number | undefined;
   /** True if other clients reached the API while this node's kubelet did not report. */
   readonly isAlone: boolean;
+  /** Set if the node missed its grace period, but no controller-manager marked it. */
+  readonly gap?: HeartbeatGap;
 }
 
-/**
- * Returns the nodes that are no fault's target and can reach every working control-plane node. Empty if the control-plane nodes cannot
- * reach each other, because a node may then depend on an apiserver without a quorum.
- */
-export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
-  const faults = injectedFaults(record);
-  const damage = damageFromFaults(...faults);
-  const hosts = record.run.topology.hosts.map(({ name }) => name);
-  const working = controlPlaneNodesOf(record).filter(
-    (master) => damage.runs(master) && hosts.some((host) => host !== master && damage.linked(master, host)),
-  );
-  const reachesAll = (host: string): boolean => working.every((master) => damage.linked(host, master));
-  if (!working.every(reachesAll)) return [];
-  const targets = new Set(faults.flatMap(({ prepared }) => prepared.target.split(',')));
-  return kubernetesNodeHosts(record.run.topology)
-    .map(({ name }) => name)
-    .filter((name) => !targets.has(name) && reachesAll(name));
-}
-
-/** Returns, for each unaffected node, the first time that it became NotReady after a fault. */
+/** Returns the unaffected nodes that became NotReady after a fault, or were silent for long enough. */
 export function unaffectedNodesNotReady(record: ScenarioRecord): readonly NotReadyNode[] {
+  const marked = nodesMarkedNotReady(record);
+  const graceMs = nodeGraceMs(record.run.topology);
+  const overdue = ownHeartbeatGaps(record).filter(
+    ({ node, lowerMs }) => lowerMs > graceMs && !marked.some((one) => one.node === node && one.isAlone),
+  );
+  const unmarked = [...groupBy(overdue, ({ node }) => node).values()].flatMap((same) => same.slice(0, 1));
+  return [
+    ...marked,
+    ...unmarked.map((gap): NotReadyNode => {
+      const { node, fromMs: silentFromMs, upperMs } = gap;
+      const [atMs, readyAgainMs] = [silentFromMs + graceMs, upperMs && silentFromMs + upperMs];
+      return {
+        node,
+        ready: 'Unknown',
+        reason: undefined,
+        atMs,
+        silentFromMs,
+        readyAgainMs,
+        isAlone: true,
+        gap,
+      };
+    }),
+  ];
+}
+
+function nodesMarkedNotReady(record: ScenarioRecord): readonly NotReadyNode[] {
   const [first] = injectedFaults(record);
   if (!first) return [];
   const states = sortedByTime(eventsOfType(record.events, 'node'));
@@ -78,6 +87,17 @@ function writesSucceededForMs(record: ScenarioRecord, { fromMs, toMs }: Span): n
   if (!clients) return 0;
   const good = clients.samples.filter(({ ok, atMs }) => ok && atMs >= fromMs && atMs < toMs);
   return good.length * clients.definition.intervalMs;
+}
+
+/** Whether each fault lasted until every unaffected node had sent a heartbeat. */
+export function wereNodesHeard(record: ScenarioRecord): boolean {
+  const [beats, faults] = [eventsOfType(record.events, 'heartbeat'), injectedFaults(record)];
+  const isHeard = (name: string, { injected, healingMs = Infinity }: InjectedFault): boolean =>
+    beats.some(({ node, atMs }) => node === name && atMs > injected.toMs && atMs < healingMs);
+  return (
+    faults.length > 0 &&
+    unaffectedNodes(record).every((node) => faults.every((fault) => isHeard(node, fault)))
+  );
 }
 
 /** Whether a fault lasted long enough for Kubernetes to mark a node as NotReady if its kubelet had lost the API. */

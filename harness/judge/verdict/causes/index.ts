@@ -23,6 +23,7 @@ import { hiddenDefectCauses } from './hidden-defects.ts';
 import { leaderLeaseNotExpired } from './leader-lease-not-expired.ts';
 import { missedEndpointChanges } from './missed-changes.ts';
 import { noOtherMaster } from './no-other-master.ts';
+import { nodeCannotReachApi } from './node-cannot-reach-api.ts';
 import { nodeKeepsLostServer } from './node-keeps-lost-server.ts';
 import { podsOfADeadNode } from './pods-of-a-dead-node.ts';
 import { rejectedCertificate } from './rejected-certificate.ts';
@@ -98,6 +99,7 @@ export const CAUSES: readonly Cause[] = [
   restartBackOff,
   rejectedCertificate,
   unreachableWebhook,
+  nodeCannotReachApi,
   nodeKeepsLostServer,
 ];
 

@@ -1,18 +1,20 @@
 // Compares the measured outages and availability with the limits that the user has set.
 import { FULL_PROBE_PACE } from '../../../domain/pace.ts';
-import { API_ACCESS_SUBJECT, BYSTANDERS_LIMIT_SUBJECT } from '../../../record/capabilities.ts';
+import {
+  API_ACCESS_SUBJECT,
+  BYSTANDERS_LIMIT_SUBJECT,
+  NODES_LIMIT_SUBJECT,
+} from '../../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { WATCH_STOPPED_DETAIL } from '../../../record/workloads.ts';
 import {
   capitalize,
   formatVerdictTimeRange,
-  pluralize,
   decimalsToTellFromLimit,
   formatPercent,
   formatVerdictTime,
 } from '../../../util/text.ts';
+import { judgedPromises } from '../../promise/judged.ts';
 import { withoutSeriesFromHosts } from '../../timeline/application.ts';
-import { bystandersOf, bystanderText } from '../../timeline/bystanders/bystanders.ts';
 import { type RequirementVerdict, type Check, invalid, judgementOfWorst, withDetails } from '../check.ts';
 import { recoveryOf } from '../drill/drill.ts';
 import { drillPlanOf } from '../../timeline/drill-view.ts';
@@ -25,7 +27,6 @@ import {
 } from '../../timeline/measurement/machine.ts';
 import { describeFailureBeforeFault } from '../../promise/own-probes.ts';
 import {
-  eventsOfType,
   injectedFaults,
   type ProbeSeries,
   probeSeriesOf,
@@ -37,6 +38,7 @@ import { failedRequestTimeMs, availabilityBounds } from '../../timeline/streaks.
 import { totalSpanMs } from '../../timeline/span.ts';
 import { byWorstVerdict, judgeAgainstLimit, type Verdict } from '../../result/verdict.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
+import { judgeHeartbeats, judgeBystanders } from './watched-limits.ts';
 
 export const limitsKept = {
   name: 'limits-kept',
@@ -71,6 +73,7 @@ function judgeLimit(limit: UserLimit, record: ScenarioRecord): readonly Requirem
   const { subject, kind, value } = limit;
   if (kind === 'recovery') return [{ ...judgeRecovery(value, record), subject: 'api' }];
   if (subject === BYSTANDERS_LIMIT_SUBJECT) return [{ ...judgeBystanders(value, record), subject }];
+  if (subject === NODES_LIMIT_SUBJECT) return judgeHeartbeats(value, record);
   const all = probeSeriesOf(record).filter(
     ({ definition, samples }) => limitAppliesTo(subject, definition) && samples.length > 0,
   );
@@ -113,33 +116,6 @@ function judgeRecovery(limitMs: number, record: ScenarioRecord): LimitVerdict {
     measured: { of: 'fault', lowerMs, upperMs, limitMs },
     summary: `the time to recover was ${took}, limit ${limit}`,
     explanation: `The time to recover was ${took}; the limit is ${limit}.`,
-  };
-}
-
-/** Judges the bystanders by an outage limit. A limit of 0 allows no bystander at all, however quickly it recovers. */
-function judgeBystanders(limitMs: number, record: ScenarioRecord): LimitVerdict {
-  const all = bystandersOf(record) ?? [];
-  const over = all.filter(({ outageMs }) => limitMs === 0 || outageMs > limitMs);
-  const worst = over[0] ?? all[0];
-  if (
-    over.length === 0 &&
-    eventsOfType(record.events, 'cluster.watch').findLast(({ detail }) => detail !== WATCH_STOPPED_DETAIL)
-      ?.change !== 'opened'
-  )
-    return {
-      verdict: 'inconclusive',
-      explanation: 'Pods were not watched until the end, so bystanders may be missing.',
-    };
-  if (!worst) return { verdict: 'pass', explanation: 'No bystander got hurt.' };
-  const { outageMs, isBack, seenAtMs } = worst;
-  return {
-    verdict: over.length > 0 ? 'fail' : isBack ? 'pass' : 'inconclusive',
-    measured: { of: 'length', lowerMs: outageMs, ...(isBack && { upperMs: outageMs }), limitMs },
-    ...withDetails(
-      `${pluralize(Math.max(over.length, 1), 'bystander')} ${over.length > 0 ? 'broke' : 'came closest to'} the limit of ${formatVerdictTime(limitMs)}.`,
-      `${bystanderText(worst)}.`,
-    ),
-    moment: { fromMs: seenAtMs, toMs: seenAtMs },
   };
 }
 
@@ -186,7 +162,12 @@ function judgeOutage(
   // A single failed request has no length, but proves that there was an outage.
   const byLength = limitMs === 0 ? 'fail' : judgeAgainstLimit({ lowerMs, upperMs }, limitMs);
   const verdict = inconclusiveIfOverloaded(byLength, overloadPeriods(record), span, lowerMs - limitMs);
-  const isOpen = verdict === 'pass' && toClientOutage(record, series, outage).end === 'with the repair';
+  const { end, repairMs = Infinity } = toClientOutage(record, series, outage);
+  const isOpen = verdict === 'pass' && end === 'with the repair';
+  if (isOpen && isLostByDesign(record, series, repairMs)) {
+    const explanation = `${definition.name} was down until the repair, as the design predicts; the limit is ${formatVerdictTime(limitMs)}.`;
+    return { verdict: 'fail', measured: { of: 'length', lowerMs, limitMs }, explanation, moment: span };
+  }
   const which = outages.some((one) => one.lowerMs > lowerMs) ? 'An' : 'The longest';
   const share =
     partialFailureShare(outage) === undefined ? '' : `, in which ${failures} of ${samples} requests failed`;
@@ -204,6 +185,14 @@ function judgeOutage(
     explanation: `${explanation} ${doubt}`.trim(),
     moment: { fromMs: startMs, toMs: endMs },
   };
+}
+
+/** An outage that only a repair can end would outlast any limit, however soon holdfast repaired the fault. */
+function isLostByDesign(record: ScenarioRecord, { definition }: ProbeSeries, repairMs: number): boolean {
+  const atRepair = judgedPromises(record).findLast(
+    ({ part }) => part.definition === definition && part.phase.fromMs < repairMs,
+  );
+  return atRepair?.promised.kind === 'loss';
 }
 
 /** Returns a sentence, which is empty unless the verdict is inconclusive. */

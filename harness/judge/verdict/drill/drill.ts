@@ -1,12 +1,13 @@
 // The answer of a drill: how long until clients were served again, what was lost, and whether the cluster is whole.
 import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
+import { MAX_PAUSE_MS } from '../../../record/failure-groups.ts';
 import { limitsInForce } from '../../promise/limits-in-force.ts';
 import { injectedFaults, probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../../timeline/outages.ts';
 import { dataLossOf } from './data-loss.ts';
 import type { DrillResult, WholePart } from '../../result/drill.ts';
-import { drillCommandsOf, drillPlanOf, examinationOf } from '../../timeline/drill-view.ts';
+import { drillCommandsOf, drillPlanOf, examinationOf, failedCommandOf } from '../../timeline/drill-view.ts';
 import { type Examinations, isWhole, wholePartsOf } from './whole.ts';
 
 /** Returns undefined if the scenario is no drill. */
@@ -27,12 +28,42 @@ export function drillResultOf(record: ScenarioRecord): DrillResult | undefined {
 export function examinationsOf(record: ScenarioRecord): Examinations | undefined {
   const [before, after] = [examinationOf(record, 'before'), examinationOf(record, 'after')];
   const { without = [] } = drillPlanOf(record) ?? {};
-  return before && after && { topology: record.run.topology, without, before, after };
+  // After a step that failed, holdfast does not wait for pods to start.
+  const unawaited = failedCommandOf(record) && { nodesWithoutPod: undefined, workloads: undefined };
+  return (
+    before && after && { topology: record.run.topology, without, before, after: { ...after, ...unawaited } }
+  );
 }
 
 export function wholePartsOfRecord(record: ScenarioRecord): readonly WholePart[] {
   const examined = examinationsOf(record);
-  return examined ? wholePartsOf(examined) : [];
+  return examined ? [...wholePartsOf(examined), ...judgeClients(record)] : [];
+}
+
+/** Fewer times may be the last effects of the runbook. */
+const MIN_RELAPSES = 3;
+
+/** An API that keeps failing for moments is not back, although none of these moments counts as time to recover. */
+function judgeClients(record: ScenarioRecord): WholePart[] {
+  const doneMs = Math.max(
+    ...drillCommandsOf(record).map(({ toMs = Infinity }) => toMs),
+    ...injectedFaults(record).map(({ healed }) => healed?.atMs ?? Infinity),
+  );
+  const relapses = probeSeriesOf(record).flatMap(({ definition, samples, streaks }) => {
+    const late = streaks.filter(({ startMs, failures }) => startMs > doneMs && failures > 1);
+    const isOngoing = (samples.at(-1)?.atMs ?? 0) - (late.at(-1)?.lastFailedMs ?? -Infinity) < MAX_PAUSE_MS;
+    return API_ACCESS_CAPABILITIES.has(definition.capability) && isOngoing ? late.length : [];
+  });
+  const times = Math.max(0, ...relapses);
+  return times < MIN_RELAPSES
+    ? []
+    : [
+        {
+          part: 'clients',
+          holds: false,
+          text: `the API has failed ${times} times since the last step, and keeps failing`,
+        },
+      ];
 }
 
 /** The recovery ends with the last outage that clients notice, because a later step of a runbook can take the API away again. */

@@ -28,6 +28,9 @@ const UNREACHABLE_PATTERN =
   /unreachable|no route to host|timed out|i\/o timeout|deadline exceeded|connection refused/i;
 const NO_QUORUM_PATTERN =
   /etcdserver: (request timed out|no leader|unhealthy cluster)|context deadline exceeded/;
+/** What kubeadm, etcdctl and etcd print if a member is to join in the place of one that is still listed. */
+const MEMBERSHIP_ERROR_PATTERN =
+  /etcd cluster is not healthy|Peer URLs already exists|has already been bootstrapped|etcdserver: unhealthy cluster/;
 
 /** Writes that are in flight together may be stored in another order. */
 const REORDERED_WRITES = 4;
@@ -47,19 +50,36 @@ const emptyBackup: Mistake = {
   },
 };
 
+const oldMemberListed: Mistake = {
+  name: 'old-member-still-listed',
+  title: 'etcd still lists the old member',
+  explanation:
+    'A new machine cannot join under the address of a member that etcd still counts on. The other members have their quorum, and all the data.',
+  remedy:
+    'Before the join, run etcdctl member remove on a healthy node, with the ID that etcdctl member list shows for the lost one.',
+  prove(record) {
+    const [examined, failed] = [examinationsOf(record), failedCommandOf(record)];
+    const peers = examined?.after.etcd.find((one) => one.peers)?.peers ?? [];
+    const known = examined?.before.etcd.flatMap((one) => one.peers ?? []) ?? [];
+    const gone = injectedFaults(record).flatMap(({ effect }) =>
+      effect?.isForGood ? (effect.hostsDown ?? []) : [],
+    );
+    const listed = peers.filter(({ id, host }) => gone.includes(host) && known.some((one) => one.id === id));
+    return listed.length > 0 && failed?.output.some((line) => MEMBERSHIP_ERROR_PATTERN.test(line))
+      ? `etcd has its quorum, and still lists the member of ${hostsOf(listed)}`
+      : undefined;
+  },
+};
+
 const needsLostHost: Mistake = {
   name: 'runbook-needs-lost-host',
   title: 'The runbook needs a host that is lost',
-  explanation:
-    'A step connects to a lost host, or asks etcd for a change that needs the vote of a lost member.',
-  remedy:
-    'Run the step only on the hosts that are left. Without a quorum, restore a snapshot: etcd cannot remove members then.',
+  explanation: 'A step connects to a lost host.',
+  remedy: 'Run the step only on the hosts that are left.',
   prove(record) {
     const failed = failedCommandOf(record);
     if (!failed || failed.stage === 'before') return undefined;
-    const down = injectedFaults(record).flatMap(({ effect, healed }) =>
-      (healed?.atMs ?? Infinity) > failed.fromMs || effect?.isForGood ? (effect?.hostsDown ?? []) : [],
-    );
+    const down = hostsDownDuring(record, failed.fromMs);
     const errors = failed.output.filter((line) => UNREACHABLE_PATTERN.test(line));
     const words = errors.flatMap((line) => line.toLowerCase().split(/[^\w.-]+/));
     const needed = record.run.topology.hosts.filter(
@@ -69,13 +89,30 @@ const needsLostHost: Mistake = {
           words.includes(name) ||
           words.includes(address)),
     );
-    if (needed.length > 0) return `the step needs ${formatNameList(needed.map(({ name }) => name))}`;
+    return needed.length > 0 ? `the step needs ${formatNameList(needed.map(({ name }) => name))}` : undefined;
+  },
+};
+
+const needsQuorum: Mistake = {
+  name: 'runbook-needs-quorum',
+  title: 'The runbook needs a quorum that etcd has lost',
+  explanation: 'A step asks etcd for a change that needs the vote of a lost member.',
+  remedy: 'Restore a snapshot: without a quorum, etcd cannot remove members.',
+  prove(record) {
+    const failed = failedCommandOf(record);
+    const down = failed && failed.stage !== 'before' ? hostsDownDuring(record, failed.fromMs) : [];
     const hasQuorum = examinationsOf(record)?.after.etcd.some(({ peers }) => peers) ?? true;
-    return down.length > 0 && !hasQuorum && failed.output.some((line) => NO_QUORUM_PATTERN.test(line))
+    return down.length > 0 && !hasQuorum && failed?.output.some((line) => NO_QUORUM_PATTERN.test(line))
       ? `the step needs a quorum, which etcd lacks without ${formatNameList(down)}`
       : undefined;
   },
 };
+
+function hostsDownDuring(record: ScenarioRecord, atMs: number): readonly string[] {
+  return injectedFaults(record).flatMap(({ effect, healed }) =>
+    (healed?.atMs ?? Infinity) > atMs || effect?.isForGood ? (effect?.hostsDown ?? []) : [],
+  );
+}
 
 const oldMembersReturn: Mistake = {
   name: 'old-members-split-cluster',
@@ -94,6 +131,21 @@ const oldMembersReturn: Mistake = {
     const others = clusters.filter((one) => one !== old).flat();
     return old && others.length > 0
       ? `${hostsOf(old)} run the old cluster beside the new one on ${hostsOf(others)}`
+      : undefined;
+  },
+};
+
+const differentSnapshots: Mistake = {
+  name: 'members-restored-from-different-snapshots',
+  title: 'The members were restored from different snapshots',
+  explanation:
+    'Restored members form one cluster without comparing their data. Each keeps what its own snapshot had, and each apiserver sees other data.',
+  remedy: 'Copy one snapshot to all members, and restore that.',
+  prove(record) {
+    const examined = examinationsOf(record);
+    const clusters = examined ? etcdClustersOf(examined.after) : [];
+    return clusters.length > 1 && new Set(clusters.flat().map(identityOf)).size === 1
+      ? `all are members of one cluster, but their revisions differ: ${clusters.map(hostsOf).join('; ')}`
       : undefined;
   },
 };
@@ -138,7 +190,7 @@ const commandFailed: Mistake = {
   name: 'runbook-step-failed',
   title: 'A step of the runbook fails',
   explanation: 'The drill ends at the first command that fails or runs into its timeout.',
-  remedy: 'Correct the step; its output says why it failed.',
+  remedy: 'There is no known cause. Read the last lines of the step, and correct it.',
   prove(record) {
     const failed = failedCommandOf(record);
     return failed && describeCommandEnd(failed);
@@ -194,10 +246,13 @@ const staysSmaller: Mistake = {
 /** The order matters: the cause of a failed drill is the first of these mistakes that its journal proves. */
 export const MISTAKES: readonly Mistake[] = [
   emptyBackup,
+  oldMemberListed,
   needsLostHost,
+  needsQuorum,
   keyMissing,
   commandFailed,
   oldMembersReturn,
+  differentSnapshots,
   restoredApart,
   staleBackup,
   revisionWentBack,

@@ -20,6 +20,8 @@ export function wholePartsOf(examined: Examinations): readonly WholePart[] {
     { part: 'secret', ...judgeSecret(examined) },
     { part: 'watches', ...judgeWatch(examined) },
     { part: 'pods', ...judgePods(examined) },
+    ...judgeCordons(examined),
+    ...judgeWorkloads(examined),
     { part: 'redundancy', ...judgeRedundancy(examined) },
   ];
 }
@@ -104,10 +106,40 @@ function judgeWatch({ after: { watch } }: Examinations): Finding {
 }
 
 function judgePods({ after: { nodesWithoutPod } }: Examinations): Finding {
-  if (!nodesWithoutPod) return { text: 'pods were not checked, because the API takes no writes' };
+  if (!nodesWithoutPod)
+    return { text: 'pods were not checked, because a step failed or the API takes no writes' };
   return nodesWithoutPod.length > 0
     ? { holds: false, text: `a new DaemonSet gets no running pod on ${formatNameList(nodesWithoutPod)}` }
     : { holds: true, text: 'controllers and kubelets start a new pod on every node' };
+}
+
+/** Older records have neither cordons nor workloads. */
+function judgeCordons({ before, after, without }: Examinations): WholePart[] {
+  if (!before.cordoned) return [];
+  if (!after.cordoned) return [{ part: 'nodes', text: 'the nodes could not be read' }];
+  const added = after.cordoned.filter((node) => !before.cordoned?.includes(node) && !without.includes(node));
+  const text =
+    added.length > 0 ? `the runbook leaves ${formatNameList(added)} cordoned` : 'no node stays cordoned';
+  return [{ part: 'nodes', holds: added.length === 0, text }];
+}
+
+/** A cluster that goes on without some hosts may lack the room for all pods. */
+function judgeWorkloads({ before, after: { workloads }, without }: Examinations): WholePart[] {
+  if (!before.workloads) return [];
+  if (!workloads) return [{ part: 'workloads', text: 'the workloads were not checked' }];
+  const lacking = Object.entries(before.workloads).flatMap(([name, had]) => {
+    const has = workloads[name] ?? 0;
+    return has < (without.length > 0 ? Math.min(had, 1) : had)
+      ? `${name} has ${has} of its ${pluralize(had, 'ready pod')}`
+      : [];
+  });
+  return [
+    {
+      part: 'workloads',
+      holds: lacking.length === 0,
+      text: formatNameList(lacking) || 'every workload is back',
+    },
+  ];
 }
 
 /** Returns what is wrong with the list of etcd's members, or undefined if it has exactly the expected hosts. */

@@ -8,7 +8,8 @@ import { belongsToNewPodProbe } from '../../workload/new-pod.ts';
 import { MIRROR_POD_ANNOTATION, type WatchedObject, type WatchEvent } from '../watch-lines.ts';
 import { workloadStateOfPod } from './workload-state.ts';
 
-export type WatchedKind = 'node' | 'pod' | 'lease' | 'lease.held' | 'Deployment' | 'StatefulSet';
+export type WatchedKind =
+  'node' | 'heartbeat' | 'pod' | 'lease' | 'lease.held' | 'Deployment' | 'StatefulSet';
 
 type ObjectStateEvent = Extract<ProberEvent, { type: WatchedKind | 'replicas' }>;
 
@@ -19,11 +20,13 @@ interface TrackedObject {
   readonly seen: ObjectStateEvent;
   readonly version: number;
   readonly uid: string | undefined;
+  readonly arrivedMs: number;
 }
 
 export class WatchedObjectCache {
   readonly #known: Readonly<Record<WatchedKind, Map<string, TrackedObject>>> = {
     node: new Map(),
+    heartbeat: new Map(),
     pod: new Map(),
     lease: new Map(),
     'lease.held': new Map(),
@@ -54,10 +57,14 @@ export class WatchedObjectCache {
     if (kind === 'pod' && known && known.uid !== uid)
       return [...this.#remove(kind, name), ...this.apply(kind, { type, object })];
     const seen = known ? keepInitialCrashLoop(found, known.seen) : found;
-    this.#known[kind].set(name, { seen, version, uid });
     // Every renewal of a lease counts as a change.
-    const isSame = kind === 'lease' ? version === known?.version : isDeepStrictEqual(seen, known?.seen);
-    return isSame ? [] : [seen];
+    const isRenewed = kind === 'lease' || kind === 'heartbeat';
+    if (isRenewed && version === known?.version) return [];
+    const arrivedMs = performance.now();
+    this.#known[kind].set(name, { seen, version, uid, arrivedMs });
+    if (seen.type === 'heartbeat' && known)
+      return [{ ...seen, gapMs: Math.round(arrivedMs - known.arrivedMs) }];
+    return !isRenewed && isDeepStrictEqual(seen, known?.seen) ? [] : [seen];
   }
 
   /**
@@ -158,6 +165,9 @@ function stateEventOf(
       ...(object.workload ?? workloadStateOfPod(object)),
     };
   }
+  // kubelet renews its Lease four times within the Lease's duration (k8s.io/kubernetes, pkg/kubelet/kubelet.go).
+  if (kind === 'heartbeat')
+    return { type: kind, node: name, everyMs: 250 * (spec?.leaseDurationSeconds ?? 40) };
   if (kind === 'lease.held') return workloadLeaseEvent(object);
   if (kind !== 'lease') {
     const { generation = 0 } = metadata;

@@ -1,7 +1,7 @@
 // holdfast's own watch on nodes, pods and leader-election leases. It connects directly to one apiserver, and moves to the next apiserver on
 // failure. It never uses the VIP, because the VIP is under test.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NON_NODE_LEASES_PATH } from '../../../domain/heartbeats.ts';
+import { NON_NODE_LEASES_PATH, NODE_LEASES_PATH } from '../../../domain/heartbeats.ts';
 import { REPLICATED_WORKLOAD_PATHS } from '../../../domain/workloads/owners.ts';
 import {
   type VersionedList,
@@ -113,6 +113,7 @@ export class ClusterWatcher {
     this.#config = config;
     this.#paths = {
       node: '/api/v1/nodes',
+      heartbeat: NODE_LEASES_PATH,
       pod: config.pods ?? RUNNING_PODS_PATH,
       lease: config.elections,
       'lease.held': NON_NODE_LEASES_PATH,
@@ -121,6 +122,7 @@ export class ClusterWatcher {
     this.#kinds = [
       ...(config.withReplicas ? (['Deployment', 'StatefulSet'] as const) : []),
       ...(['node', 'pod', 'lease'] as const),
+      ...(config.withHeartbeats ? (['heartbeat'] as const) : []),
       ...(config.withLeases ? (['lease.held'] as const) : []),
     ];
     this.#state = new WatchedObjectCache(config.hostnames);

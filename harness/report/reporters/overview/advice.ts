@@ -147,7 +147,7 @@ function adviceWithoutCause(
       what: 'Change the design, or raise the limit. For a failover, holdfast predict shows what other timers would gain.',
     };
   return {
-    why: 'holdfast knows no cause for this',
+    why: 'There is no known cause',
     what: `In the report, read the timeline and the log lines of ${which}.`,
   };
 }
@@ -197,7 +197,7 @@ function adviceForRegression({ comparison: { regressions }, report }: RunFacts):
 
 /** What was measured comes before what is known about the design. */
 function adviceForPassedRun(
-  { report, isAboutApplication: isOurDesign }: RunFacts,
+  { report, failures, isAboutApplication: isOurDesign }: RunFacts,
   hasWeakDesign: boolean,
 ): Advice {
   const { result, topology } = report;
@@ -207,7 +207,12 @@ function adviceForPassedRun(
   const [finding] = mergeAndSortFindings(lintTopology(topology)).filter(
     ({ severity }) => severity !== 'note',
   );
-  return finding && hasWeakDesign
-    ? { why: finding.what, what: `${capitalize(finding.remedy)}.` }
-    : NOTHING_TO_DO;
+  if (finding && hasWeakDesign) return { why: finding.what, what: `${capitalize(finding.remedy)}.` };
+  const because = failures.find(({ set }) => set?.isBeyondHosts)?.set?.because;
+  return because === undefined
+    ? NOTHING_TO_DO
+    : {
+        why: `There is no known cause why ${because}`,
+        what: 'Read the timeline of that failure in the report.',
+      };
 }

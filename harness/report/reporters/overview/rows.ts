@@ -78,8 +78,18 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
   if (
     userLimitMs !== undefined &&
     (isUsersBroken || (violations.length === 0 && (client.outage?.lowerMs ?? 0) <= userLimitMs))
-  )
-    return { text: `your limit is ${plainTime(userLimitMs)}`, ms: userLimitMs };
+  ) {
+    const isDefault =
+      scenario.hasDefaultLimit &&
+      API_ACCESS_CAPABILITIES.has(client.capability) &&
+      scenario.limits?.length === 1;
+    // The design's promise says more about an outage that kept the default.
+    if (!isDefault || isUsersBroken)
+      return {
+        text: `${isDefault ? 'the default' : 'your'} limit is ${plainTime(userLimitMs)}`,
+        ms: userLimitMs,
+      };
+  }
   if (scenario.drill || neededRepair(loss) || !hasOutage(cost)) return undefined;
   const { limitMs, judged, lowerMs } = cost;
   const isBroken = own.some(({ measured }) => measured);

@@ -133,6 +133,10 @@ function watchHeadline([worst, ...others]: readonly WatchedOutage[], result: Sce
   if (!isMeasured(result)) return stopped || 'nothing was measured';
   if (stopped === '' && gravest?.subject === 'bystanders')
     return 'clients saw no outage, but workloads were disturbed for longer than your limit';
+  const { gaps = [], graceMs = 0 } = result.heartbeats ?? {};
+  const silent = gaps.find(({ isOwn, lowerMs }) => isOwn && lowerMs > graceMs);
+  if (stopped === '' && silent)
+    return `the API had no outage, but ${silent.node} sent no heartbeat for ${plainTime(silent.lowerMs)}`;
   return `clients saw no outage${stopped && `, but ${stopped}`}`;
 }
 

@@ -1,5 +1,5 @@
 // Plain phrases for what clients lost. The first screen uses them in place of ranges, percentages and the IDs of probes.
-import { clientCapabilityOf, OPEN_CONNECTIONS } from '../../../judge/timeline/clients.ts';
+import { clientCapabilityOf, OPEN_CONNECTIONS, HEARTBEATS } from '../../../judge/timeline/clients.ts';
 import { hasOutage, isEndless, shownLengthMs } from '../../../judge/account/losses.ts';
 import type { ClientImpact, FailureCost } from '../../../judge/result/impact.ts';
 import type { ScenarioResult } from '../../../judge/result/result.ts';
@@ -76,6 +76,13 @@ export function wordsOf({ client, capability, probe }: Client): ClientWords {
       : { ...thing(`“${client}”`, `“${client}”`), name: client };
   if (client === OPEN_CONNECTIONS)
     return activity('Open connections', 'an open connection to the API', 'requests on open API connections');
+  if (client === HEARTBEATS)
+    return {
+      ...activity('Heartbeats', 'the heartbeat of nodes', 'heartbeats'),
+      down: 'a healthy node went unheard',
+      wasDown: 'a healthy node went unheard',
+      effect: 'silences a healthy node',
+    };
   return WORDS_BY_CAPABILITY[capability] ?? thing(client, client);
 }
 

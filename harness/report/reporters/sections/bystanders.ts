@@ -1,13 +1,22 @@
-// Reports what workloads lost, which bystanders were harmed, and how long applications kept working without the API.
+// Reports what workloads lost, which bystanders were harmed, which nodes went unheard, and how long applications kept working without the API.
+import type { HeartbeatGap } from '../../../judge/result/heartbeats.ts';
 import { applicationText } from '../../../judge/timeline/bystanders/applications.ts';
 import { bystanderText, byWorstBystander } from '../../../judge/timeline/bystanders/bystanders.ts';
 import { workloadLossText, worstLossFirst } from '../../../judge/timeline/bystanders/losses.ts';
 import type { ScenarioResult } from '../../../judge/result/result.ts';
+import { describeGap } from '../../../judge/timeline/heartbeats.ts';
 import { groupBy } from '../../../util/grouped.ts';
+import { formatRoundedTime } from '../../../util/text.ts';
 import { type ReportBlock, factsBlock } from './blocks.ts';
 import { scenarioTitle } from '../digest.ts';
 
 const MAX_LISTED_WORKLOADS = 5;
+
+type SilentNode = HeartbeatGap & { readonly workload: string; readonly graceMs: number };
+
+function describeSilence(gap: SilentNode): string {
+  return `${describeGap(gap)}, with a grace period of ${formatRoundedTime(gap.graceMs)}`;
+}
 
 /**
  * Lists each workload once, with its worst scenario. result.json has all scenarios.
@@ -44,6 +53,10 @@ export function bystanderFacts(
     worstLossFirst,
     workloadLossText,
   );
+  const silentNodesOf = ({ heartbeats }: ScenarioResult): SilentNode[] =>
+    (heartbeats?.gaps ?? [])
+      .map((gap) => ({ ...gap, workload: gap.node, graceMs: heartbeats?.graceMs ?? 0 }))
+      .filter(({ isOwn, lowerMs, graceMs }) => isOwn && (detail !== 'harm' || lowerMs > graceMs));
   const lines = worstOfEach(({ bystanders }) => bystanders, byWorstBystander, bystanderText);
   if (detail === 'full' && lines.length === 0 && results.some(({ bystanders }) => bystanders))
     lines.push('no workload that the faults did not hit was disturbed');
@@ -58,5 +71,9 @@ export function bystanderFacts(
     ],
     ['Workloads', ...lost],
     ['Side effects', ...lines],
+    [
+      'Heartbeats',
+      ...worstOfEach(silentNodesOf, (one, other) => other.lowerMs - one.lowerMs, describeSilence),
+    ],
   );
 }

@@ -133,6 +133,12 @@ export const OF_INSTALLERS = [
     ],
     { 'keepalived.conf': BEHIND_HAPROXY },
   ),
+  ...inFile(
+    'kubeadm.yaml',
+    edited(KUBEADM, `${VIP}:6443`, `${VIP}:8443`),
+    [['endpoint-passes-balancer-by', `to ${VIP}:8443`, `${VIP}:8443`, VIP]],
+    { 'keepalived.conf': edited(KEEPALIVED, ':6443', ':8443'), 'haproxy.cfg': HAPROXY },
+  ),
   ...inFile('keepalived.conf', `${BEHIND_HAPROXY}${VIRTUAL_SERVER}`, [
     ['adverts-slow', 'advert_int 1', 'advert_int 1', 'advert_int 5'],
     ['directors-loop', 'fwmark', 'fwmark 1', `${VIP} 6443`],

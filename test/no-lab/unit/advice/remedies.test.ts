@@ -41,7 +41,7 @@ test.each(REMEDIES)('$id is at most as severe as its rule says', ({ before }) =>
 test('every finding in files has such a test, unless its remedy changes no file', () => {
   const ids = [...LINT_RULES.values()].filter(({ needs }) => needs.includes('files')).map(({ id }) => id);
   expect(new Set(ids.filter((id) => !REMEDIES.some((one) => one.id === id)))).toEqual(
-    new Set(['etcd-on-masters', 'not-read']),
+    new Set(['balancer-needs-folder', 'etcd-on-masters', 'not-read']),
   );
 });
 

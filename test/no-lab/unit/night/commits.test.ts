@@ -27,7 +27,7 @@ test('the manual has each bad commit, with its source and how it is found', () =
   for (const { name, harm } of COMMITS) {
     if (!harm) continue;
     const row = rows.find((one) => one.includes(`/${name}.patch)`));
-    expect(row, name).toContain(`(${harm.source})`);
+    expect(row, name).toContain(harm.source ? `(${harm.source})` : '| –');
     expect(row, name).toContain(harm.isMeasured ? '| measured' : '| surveyed');
   }
 });

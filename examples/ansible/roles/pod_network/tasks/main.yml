@@ -5,6 +5,13 @@
     mode: '0644'
   register: bridge
 
+# A power cut can leave one of these files empty, and containerd then never starts that pod again.
+- name: Delete the results of the last boot's network plugins
+  ansible.builtin.copy:
+    content: "R! /var/lib/cni/results\n"
+    dest: /etc/tmpfiles.d/cni-results.conf
+    mode: '0644'
+
 # containerd does not notice a file that is moved into that folder.
 - name: Restart containerd
   when: bridge.changed
