@@ -1,11 +1,11 @@
-// npm run bench:short-job [-- --commit check-skips-haproxy] [-- --against 71652317]
-// Measures the short job of examples/ansible: unchanged, with a bad commit, and as it was when the example rendered its files, which needs
-// Ansible on this machine. Images are built beforehand, and each job builds its lab.
+// npm run bench:short-job [-- --against f8a40530] [-- --commit check-skips-haproxy]
+// Measures the short job of examples/ansible beside that of an earlier commit, by default the last that waited for no heartbeats. With
+// --commit, it also measures that bad commit. Images are built beforehand, and each job builds its lab.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { runLocal } from '../harness/hosts/local.ts';
+import type { RunResultFile } from '../harness/judge/result/result.ts';
 import { profileFromFlags } from '../harness/run/labs/choose-profile.ts';
 import { chooseHostPrograms } from '../harness/run/labs/choose-programs.ts';
 import { prepareImages, withDockerEngine } from '../harness/run/labs/prepare-images.ts';
@@ -18,26 +18,36 @@ interface Job {
   readonly checkout: string;
   readonly example: string;
   readonly exitCode: number;
-  readonly before?: readonly string[];
+}
+
+interface Seconds {
+  readonly job: number;
+  readonly scenarios: number;
 }
 
 const { values } = parseArgs({
   options: {
-    against: { type: 'string', default: '71652317' },
-    commit: { type: 'string', default: 'check-skips-haproxy' },
+    against: { type: 'string', default: 'f8a40530' },
+    commit: { type: 'string' },
   },
 });
 const progress = new TerminalProgress({ plain: true });
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-short-job-'));
 
-async function secondsOf({ checkout, example, exitCode, before }: Job, signal: AbortSignal): Promise<number> {
+async function secondsOf({ checkout, example, exitCode }: Job, signal: AbortSignal): Promise<Seconds> {
   process.chdir(example);
-  const options = { signal, onLine: console.error };
   const startedMs = performance.now();
-  if (before) await runLocal(before, options);
-  const words = ['run', ...SHORT_JOB_OF_EXAMPLE, '--topology', 'lab.yaml', ...RELEASE_FLAGS];
-  await holdfast(checkout, words, { ...options, acceptExitCodes: [exitCode] });
-  return (performance.now() - startedMs) / 1000;
+  const words = ['run', ...SHORT_JOB_OF_EXAMPLE, '--topology', 'lab.yaml', '--json', ...RELEASE_FLAGS];
+  const output = await holdfast(checkout, words, {
+    signal,
+    onLine: console.error,
+    acceptExitCodes: [exitCode],
+  });
+  const { scenarios } = JSON.parse(output) as RunResultFile;
+  return {
+    job: (performance.now() - startedMs) / 1000,
+    scenarios: scenarios.reduce((sum, one) => sum + (one.finishedAtMs ?? NaN) - one.startedAtMs, 0) / 1000,
+  };
 }
 
 async function buildImages(earlier: string, signal: AbortSignal): Promise<void> {
@@ -53,16 +63,19 @@ async function measure(signal: AbortSignal): Promise<void> {
   await checkOut(values.against, earlier);
   await buildImages(earlier, signal);
   checkOutExample(good);
-  checkOutExample(bad, values.commit);
-  const example = join(earlier, 'examples/ansible');
-  const before = ['ansible-playbook', 'render.yml'];
-  const rendered = await secondsOf({ checkout: earlier, example, exitCode: 0, before }, signal);
+  const before = await secondsOf(
+    { checkout: earlier, example: join(earlier, 'examples/ansible'), exitCode: 0 },
+    signal,
+  );
   const green = await secondsOf({ checkout: ROOT, example: good, exitCode: 0 }, signal);
-  const red = await secondsOf({ checkout: ROOT, example: bad, exitCode: 1 }, signal);
   const compare = (one: number, other: number): string =>
     `${one.toFixed(0)} s and ${other.toFixed(0)} s; ratio ${(one / other).toFixed(2)}`;
-  console.log(`with the playbook, and with rendering at ${values.against}: ${compare(green, rendered)}`);
-  console.log(`red with ${values.commit}, and green: ${compare(red, green)}`);
+  console.log(`the scenarios, now and at ${values.against}: ${compare(green.scenarios, before.scenarios)}`);
+  console.log(`the whole job: ${compare(green.job, before.job)}`);
+  if (values.commit === undefined) return;
+  checkOutExample(bad, values.commit);
+  const red = await secondsOf({ checkout: ROOT, example: bad, exitCode: 1 }, signal);
+  console.log(`red with ${values.commit}, and green: ${compare(red.job, green.job)}`);
 }
 
 await runInterruptibly(progress, (signal) =>
