@@ -35,7 +35,7 @@ runs:
   using: composite
   steps:
     - uses: actions/setup-node@v4
-      with: { node-version: 22 }
+      with: { node-version: 26 }
     - id: setup
       shell: bash
       run: |

@@ -1,6 +1,5 @@
 // Measures the CPU time that holdfast uses beside a lab in containers: its processes, the Docker Engine, and its commands on the hosts.
 import { readdirSync, readFileSync } from 'node:fs';
-import { groupBy } from '../harness/util/grouped.ts';
 import { CPU_TICKS_PER_SECOND } from '../harness/util/processes/cpu-time.ts';
 
 /** What a host has used since the last reading is lost when it is switched off. */
@@ -36,7 +35,7 @@ export async function measureOwnCpu(work: () => Promise<unknown>): Promise<CpuSe
  */
 function readCounters(): Map<string, number> {
   const all = readdirSync('/proc').flatMap((entry) => (/^\d+$/.test(entry) && readProcess(entry)) || []);
-  const children = groupBy(all, ({ parent }) => parent);
+  const children = Map.groupBy(all, ({ parent }) => parent);
   const childrenOf = ({ pid }: ProcessTimes): readonly ProcessTimes[] => children.get(pid) ?? [];
   const treeS = (one: ProcessTimes): number => one.ownS + one.childrenS + sum(childrenOf(one).map(treeS));
   const counters = new Map<string, number>();

@@ -82,9 +82,7 @@ function ignoreEchoes(signals) {
 
 function requireNode() {
   const wanted = readJson(join(ROOT, 'package.json')).engines.node;
-  const [major, minor] = wanted.match(/\d+/g).map(Number);
-  const [ownMajor, ownMinor] = process.versions.node.split('.').map(Number);
-  if (ownMajor > major || (ownMajor === major && ownMinor >= minor)) return;
+  if (Number.parseInt(process.versions.node) >= Number(/\d+/.exec(wanted))) return;
   quit(`holdfast needs Node ${wanted}; this is ${process.version}.\n→ install a newer Node, then try again`);
 }
 

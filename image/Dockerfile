@@ -1,5 +1,5 @@
 # The holdfast command in a container: docs/release.md. build.sh provides node_modules.
-ARG BASE=node:22-bookworm-slim
+ARG BASE=node:26-bookworm-slim
 FROM ${BASE}
 RUN apt-get update \
  && apt-get install -y --no-install-recommends ca-certificates conntrack curl iproute2 iptables iputils-ping openssh-client \

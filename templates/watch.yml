@@ -14,7 +14,7 @@ spec:
       description: Address to install holdfast from, such as git+https://github.com/OWNER/holdfast
     image:
       type: string
-      default: node:22-bookworm
+      default: node:26-bookworm
       description: Container image of the job, with Node and what the commands need
 ---
 holdfast-watch:

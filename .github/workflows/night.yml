@@ -20,7 +20,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: npm ci
       - run: npx vitest run test/no-lab/programs/macos.test.ts test/no-lab/programs/watch.test.ts harness/hosts/leases.test.ts
 
@@ -30,7 +30,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: npm start -- --retries 0 --verbose
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -50,7 +50,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: npm start -- ${{ matrix.arguments }} --retries 0 --verbose
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -63,7 +63,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - run: npm start -- power-off-vip-holder --topology test/night/installers/kubeadm/lab.yaml --retries 0
       - if: failure()
         uses: actions/upload-artifact@v4
@@ -82,7 +82,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - name: Install libvirt, and Vagrant, which Ubuntu does not have
         run: |
           key=/usr/share/keyrings/hashicorp.asc
@@ -122,7 +122,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22 }
+        with: { node-version: 26 }
       - name: Get the official releases of kube-vip and k0s
         working-directory: ${{ runner.temp }}
         env: { GH_TOKEN: '${{ github.token }}' }

@@ -16,7 +16,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
-        with: { node-version: 22, registry-url: 'https://registry.npmjs.org' }
+        with: { node-version: 26, registry-url: 'https://registry.npmjs.org' }
       - name: Check the version and the changelog
         run: |
           version=$(node -p 'require("./package.json").version')

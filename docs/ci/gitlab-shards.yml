@@ -1,7 +1,7 @@
 # Runs the suite "nightly" on four machines at the same time, and merges their reports.
 # Copy this file to .gitlab-ci.yml, replace OWNER with the owner of the holdfast repository, and create a pipeline schedule.
 default:
-  image: node:22-bookworm
+  image: node:26-bookworm
 shards:
   parallel: 4
   timeout: 2h

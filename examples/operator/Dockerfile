@@ -1,4 +1,4 @@
-ARG BASE=node:22-alpine
+ARG BASE=node:26-alpine
 FROM ${BASE}
 COPY operator.mjs /srv/
 USER 65534:65534

@@ -22,7 +22,6 @@ import {
 import type { ClusterPods } from '../domain/workloads/pods.ts';
 import { type SnapshotWithDesign, valueIfRead } from '../domain/snapshot.ts';
 import { singleFailureLimitMs } from '../judge/promise/limits.ts';
-import { groupBy } from '../util/grouped.ts';
 
 export interface LintReport extends Partial<SurvivalAnswer> {
   /** What was linted: a cluster, a topology, or the files that were checked together. */
@@ -82,7 +81,7 @@ export function lintSnapshot(
 }
 
 function singleNodeWorkloadsByHost(pods: ClusterPods): NonNullable<LintReport['workloads']> {
-  return [...groupBy(workloadsReadyOnOneNode(pods), ({ node }) => node)]
+  return [...Map.groupBy(workloadsReadyOnOneNode(pods), ({ node }) => node)]
     .map(([host, own]) => ({
       host,
       stops: own.toSorted((one, other) => other.ready - one.ready).map(({ workload }) => workload.name),

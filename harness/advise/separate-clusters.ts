@@ -2,7 +2,6 @@
 import { join, relative, sep } from 'node:path';
 import type { ClusterFiles } from '../config/cluster-files.ts';
 import { isGoTrue } from '../config/kube-vip/settings.ts';
-import { groupBy } from '../util/grouped.ts';
 import { snapshotOfFiles } from './from-files.ts';
 
 /** What a group of files reveals about its cluster. */
@@ -28,7 +27,7 @@ export function separateClusters(files: ClusterFiles, folder: string): readonly 
   };
   const configured = [...files.keepalived, ...files.balancers, ...files.kubeVip, ...files.installers];
   const paths = [...configured.map(({ file }) => file), ...files.k0s.flatMap((one) => one.files)];
-  const parts = [...groupBy(paths, entryOf).keys()].sort().map((entry) => {
+  const parts = [...Map.groupBy(paths, entryOf).keys()].sort().map((entry) => {
     const own = selectFiles(files, (file) => entryOf(file) === entry);
     const clusters = entry === '' ? [own] : separateClusters(own, join(folder, entry));
     return { entry, clusters, identity: identityOf(own) };

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../test/fixtures/runs/good-run.ts';
 import {
@@ -70,8 +70,8 @@ describe('the election', () => {
 });
 
 describe('the master-down time', () => {
-  test('is never longer for a higher priority', () => {
-    fc.assert(
+  test('is never longer for a higher priority', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 253 }), (priority) => {
         expect(masterDownMs({ ...backup, priority: priority + 1 })).toBeLessThan(
           masterDownMs({ ...backup, priority }),

@@ -1,5 +1,4 @@
 // A zone is a group of hosts that may fail together.
-import { groupBy } from '../util/grouped.ts';
 import type { HostPlan } from './description.ts';
 
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';
@@ -10,7 +9,7 @@ export function hostsByZoneTarget({
 }: {
   readonly hosts: readonly Pick<HostPlan, 'name' | 'zone'>[];
 }): ReadonlyMap<`zone:${string}`, readonly string[]> {
-  const zones = groupBy(
+  const zones = Map.groupBy(
     hosts.filter(({ zone }) => zone !== undefined),
     ({ zone = '' }) => zone,
   );

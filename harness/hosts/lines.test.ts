@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readLines } from './lines.ts';
 
@@ -14,7 +14,7 @@ test('chunk boundaries do not matter, not even within a character', async () => 
     fc.string({ unit: fc.constantFrom('a', 'ü', '€', '😀', ' ') }).filter((line) => line !== ''),
   );
   await fc.assert(
-    fc.asyncProperty(text, fc.integer({ min: 1, max: 7 }), async (lines, chunkLength) => {
+    fc.property(text, fc.integer({ min: 1, max: 7 }), async (lines, chunkLength) => {
       const bytes = Buffer.from(lines.map((line) => `${line}\n`).join(''));
       const chunks = Array.from({ length: Math.ceil(bytes.length / chunkLength) }, (_, index) =>
         bytes.subarray(index * chunkLength, (index + 1) * chunkLength),

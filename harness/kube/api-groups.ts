@@ -10,6 +10,7 @@ export {
   createConfiguration,
   DiscoveryV1Api,
   ResponseContext,
+  SelfDecodingBody,
   ServerConfiguration,
   wrapHttpLibrary,
 } from '@kubernetes/client-node';

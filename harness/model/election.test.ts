@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { VRRP_INSTANCES } from '../../test/fixtures/runs/good-run-plan.ts';
 import { priorityForScriptResults, type TrackScript, type VrrpInstance } from '../domain/vrrp.ts';
@@ -49,10 +49,10 @@ describe('the election', () => {
     }
   });
 
-  test('ends in a stable state, whichever adverts are lost', () => {
+  test('ends in a stable state, whichever adverts are lost', async () => {
     const graph = fc.array(fc.boolean(), { minLength: 9, maxLength: 9 });
     const priority = fc.integer({ min: 1, max: 254 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         graph,
         fc.tuple(priority, priority, priority),

@@ -9,7 +9,6 @@ import {
   type TrackScript,
   type VrrpInstance,
 } from '../domain/vrrp.ts';
-import { groupBy } from '../util/grouped.ts';
 import type { ClusterDamage } from './damage.ts';
 
 /** Returns whether a check succeeds on a host, or undefined if that cannot be told from its command. */
@@ -99,7 +98,7 @@ export function possibleVrrpResults(
     const elections = [undefined, ...(isRace ? running.map(({ host }) => host) : [])].map((quickest) =>
       simulateVrrpElection(candidates, hears, holder, quickest),
     );
-    const different = groupBy(elections, (masters) => masters.toSorted().join());
+    const different = Map.groupBy(elections, (masters) => masters.toSorted().join());
     return [...different.values()].map(([masters = []]) => ({
       masters,
       holders: [...new Set([...masters, ...leftWithIt])],

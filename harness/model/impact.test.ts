@@ -1,5 +1,5 @@
 // The two laws of the model, on clusters that nobody chose.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { designOf } from '../advise/predict.ts';
 import { parseTopology } from '../config/read-topology.ts';
@@ -144,8 +144,8 @@ function hidden(snapshot: SnapshotWithDesign, number: number): SnapshotWithDesig
   return isUnreadAlready ? snapshot : { ...snapshot, ...change };
 }
 
-test('less knowledge changes an answer only to unknown', () => {
-  fc.assert(
+test('less knowledge changes an answer only to unknown', async () => {
+  await fc.assert(
     fc.property(
       snapshots,
       fc.nat(),
@@ -174,9 +174,9 @@ function missing(snapshot: SnapshotWithDesign, number: number): FaultEffect {
   return number % 6 === 4 ? { hostsDown: [host] } : { cuts };
 }
 
-test('what is lost for lack of a member, program or path stays lost when more is missing', () => {
+test('what is lost for lack of a member, program or path stays lost when more is missing', async () => {
   let losses = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       snapshots,
       fc.array(fc.nat(), { minLength: 1, maxLength: 3 }),
@@ -198,8 +198,8 @@ test('what is lost for lack of a member, program or path stays lost when more is
   expect(losses).toBeGreaterThan(100);
 });
 
-test('a member that is down counts like one that a fault has stopped', () => {
-  fc.assert(
+test('a member that is down counts like one that a fault has stopped', async () => {
+  await fc.assert(
     fc.property(snapshots, fc.nat(), (snapshot, lost) => {
       const members = valueIfRead(snapshot.etcd) ?? [];
       const processesDown = members.flatMap(({ host, name, health }) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { quorumOf, toleratedFailures } from '../domain/quorum.ts';
 import type { FaultEffect } from '../record/events.ts';
@@ -19,8 +19,8 @@ describe('a quorum', () => {
     expect(toleratedFailures(members)).toBe(tolerated);
   });
 
-  test('is a majority, so there are never two disjoint quorums', () => {
-    fc.assert(
+  test('is a majority, so there are never two disjoint quorums', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 99 }), (members) => {
         expect(2 * quorumOf(members)).toBeGreaterThan(members);
         expect(toleratedFailures(members) + quorumOf(members)).toBe(members);

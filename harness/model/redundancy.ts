@@ -12,7 +12,6 @@ import {
   describeHealthProblem,
   type SectionName,
 } from '../domain/snapshot.ts';
-import { groupBy } from '../util/grouped.ts';
 import { formatNameList } from '../util/text.ts';
 import {
   anyAnswerTrue,
@@ -271,7 +270,7 @@ function hiddenDefectsOutcome(situation: FailureSituation): CapabilityOutcome {
     formatNameList(some.map(({ consequence }) => consequence));
   const costs = [
     ...(certain.length > 0 ? [listConsequences(certain)] : []),
-    ...[...groupBy(conditional, ({ takers }) => takers.join(' or '))].map(
+    ...[...Map.groupBy(conditional, ({ takers }) => takers.join(' or '))].map(
       ([hosts, same]) => `if ${hosts} takes over, ${listConsequences(same)}`,
     ),
   ];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   HOLDER,
@@ -198,8 +198,8 @@ describe('the time limit for a takeover', () => {
     expect(earliestTakeoverMs(required(departureBy(stopped)))).toBe(0);
   });
 
-  test('and the earliest takeover time hold for a crash at any phase of the advert cycle', () => {
-    fc.assert(
+  test('and the earliest takeover time hold for a crash at any phase of the advert cycle', async () => {
+    await fc.assert(
       fc.property(
         fc.double({ min: 0, max: 0.999, noNaN: true }),
         fc.constantFrom(0.1, 0.5, 1, 2, 10),
@@ -223,8 +223,8 @@ describe('the time limit for a takeover', () => {
     );
   });
 
-  test('holds for a failing check at any phase of the check and the adverts', () => {
-    fc.assert(
+  test('holds for a failing check at any phase of the check and the adverts', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom(0.5, 1, 2),
         fc.integer({ min: 1, max: 4 }),

@@ -1,5 +1,5 @@
 // Estimates the offset from simulated exchanges with known offsets, asymmetric delays and drifting clocks.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   initialClockOffset,
@@ -65,8 +65,8 @@ describe('a clock measurement', () => {
     { monotonicNs: 1n, wallNs: 1_000_000n },
   );
 
-  test('contains the real offset for any asymmetry of the delays', () => {
-    fc.assert(
+  test('contains the real offset for any asymmetry of the delays', async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyDelays, { minLength: 1, maxLength: 8 }),
         anyOffsetNs,
@@ -85,8 +85,8 @@ describe('a clock measurement', () => {
     );
   });
 
-  test('reports the wall clock within its stated uncertainty', () => {
-    fc.assert(
+  test('reports the wall clock within its stated uncertainty', async () => {
+    await fc.assert(
       fc.property(anyDelays, anyOffsetNs, resolutions, (delays, offsetNs, resolution) => {
         const measure = estimateClockOffset([exchange(0n, delays, offsetNs, resolution)], resolution);
         const offNs = measure.wallAheadNs - (WALL_NS - offsetNs);
@@ -111,10 +111,10 @@ describe('a clock measurement', () => {
 describe('the clock offset during one boot', () => {
   const SECOND_NS = 1_000_000_000n;
 
-  test('stays within its uncertainty while the clock drifts by up to 500 ppm', () => {
+  test('stays within its uncertainty while the clock drifts by up to 500 ppm', async () => {
     const step = fc.record({ delays: anyDelays, afterS: fc.integer({ min: 1, max: 30 }) });
     const ppm = fc.integer({ min: -499, max: 499 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(step, { minLength: 1, maxLength: 12 }),
         ppm,

@@ -9,7 +9,6 @@ import { fileDigestsSchema } from '../judge/result/user-files.ts';
 import { VERDICTS } from '../judge/result/verdict.ts';
 import { UsageError } from '../util/errors.ts';
 import { replaceFile } from '../util/files.ts';
-import { groupBy } from '../util/grouped.ts';
 import { lastGoodRun } from './trend/changed-files.ts';
 import {
   sortRunsByStartTime,
@@ -80,7 +79,7 @@ function readReferenceRuns(path: string): TrendRun[] {
  */
 export function saveReferenceRuns(reports: string, allRuns: readonly TrendRun[]): void {
   const needed = new Set(
-    [...groupBy(allRuns, comparableRunKey).values()].flatMap((alike) => {
+    [...Map.groupBy(allRuns, comparableRunKey).values()].flatMap((alike) => {
       const { outcomes, times } = compareRunHistory(alike);
       const good = lastGoodRun(alike, alike[0]?.topology ?? '');
       return [...[...outcomes, ...times].flatMap(({ decisive }) => decisive), ...(good ? [good] : [])];

@@ -42,7 +42,6 @@ import {
 import { resolveTargets, type RoleLookup, type TargetContext } from '../scenario/targets.ts';
 import { faultLimitMs } from '../scenario/time-limits.ts';
 import { asError, UsageError } from '../util/errors.ts';
-import { groupBy } from '../util/grouped.ts';
 import { seededRandom, deriveSeed } from '../util/random.ts';
 import { workloadsStoppedBy } from './stopped-workloads.ts';
 
@@ -173,7 +172,7 @@ export async function previewScenarioDefinition(
     ...ofSteps.refusals,
     ...(refusal ? [refusal] : []),
   ]);
-  const faults = [...groupBy(moments, ({ located }) => located.name).values()].map((own) =>
+  const faults = [...Map.groupBy(moments, ({ located }) => located.name).values()].map((own) =>
     previewFault(own, isOrdered, definition, request),
   );
   const cases = moments.flatMap((moment) =>

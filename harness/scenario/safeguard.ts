@@ -7,7 +7,6 @@ import { ANY_EXIT_CODE, type Host } from '../hosts/host.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { MaintenanceOperation } from '../maintenance/operation.ts';
 import { asError, EnvironmentError, briefErrorReason, UsageError } from '../util/errors.ts';
-import { groupBy } from '../util/grouped.ts';
 import { lastLine } from '../util/text.ts';
 import { needsConsent, requireConsent } from './safety/policy.ts';
 import {
@@ -77,7 +76,7 @@ export async function requireUndoable(
   // hosts may be unreachable.
   const others = standing.length > 0 ? [] : await Promise.all(testbed.hosts.map(describeActiveFaultsOn));
   const timers = await Promise.all(
-    [...groupBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
+    [...Map.groupBy(intended.actions ?? [], ({ host }) => host)].map(([host, actions]) => {
       const trials = actions.flatMap(({ trial = [] }) => trial);
       return testUndoOnHost(testbed.host(host), [
         ...trials,

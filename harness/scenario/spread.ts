@@ -8,7 +8,6 @@ import {
   describeIncompleteRollout,
 } from '../measure/workload/logapi.ts';
 import { hostsWithRole } from '../domain/description.ts';
-import { groupBy } from '../util/grouped.ts';
 import type { PollResult } from '../util/wait.ts';
 
 /** One attempt for `waitFor`: deletes surplus pods. The scheduler prefers workers without a logapi pod, so the replacements start there. */
@@ -35,7 +34,7 @@ export function selectSurplusPods(
   workers: readonly string[],
 ): readonly LogapiPod[] {
   const pods = all.filter(({ deleting }) => !deleting);
-  const byNode = groupBy(pods, ({ node }) => node ?? '');
+  const byNode = Map.groupBy(pods, ({ node }) => node ?? '');
   if (workers.every((worker) => byNode.has(worker))) return [];
   const share = Math.max(1, Math.floor(pods.length / workers.length));
   return [...byNode.values()].flatMap((own) => own.slice(share));

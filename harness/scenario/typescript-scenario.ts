@@ -103,7 +103,7 @@ export async function checkTypeScriptScenario(path: string): Promise<void> {
 
 async function transpileScenario(path: string): Promise<{ readonly code: string; readonly map: string }> {
   const { transform } = await import('esbuild');
-  const options = { loader: 'ts', sourcemap: 'external', target: 'node20', logLevel: 'silent' } as const;
+  const options = { loader: 'ts', sourcemap: 'external', target: 'node26', logLevel: 'silent' } as const;
   return transform(readFileSync(path, 'utf8'), options).catch((thrown: unknown) => {
     const { errors = [] } = thrown as Partial<TransformFailure>;
     if (errors.length === 0) throw thrown;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { createSecretMasker } from './secrets.ts';
 
@@ -81,14 +81,14 @@ test.each([
 
 test.each(['curl -u 4711:§ cp-1', 'stats auth admin:§', 'DB_PASSWORD=§ ./check', 'login --password § now'])(
   'no piece of a password of any characters remains in %j',
-  (line) => {
+  async (line) => {
     const filler = fc.string({ unit: fc.constantFrom(...' "\'\\#!$@:;/&|{}(),=é'.split('')), maxLength: 3 });
     const quoting = fc.constantFrom(
       (text: string) => `'${text.replaceAll("'", `'\\''`)}'`,
       (text: string) => `"${text.replaceAll(/["\\$]/g, '\\$&')}"`,
       (text: string) => text.replaceAll(/\W/g, '\\$&'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(filler, filler, quoting, (middle, end, quote) => {
         const password = quote(`tulip${middle}tulip${end}`);
         expect(withoutSecrets(line.split('§').join(password))).not.toContain('tulip');

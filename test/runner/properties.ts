@@ -1,4 +1,4 @@
 // Settings of the property tests (fast-check). Without a seed in the environment every run tests the same values.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 fc.configureGlobal({ seed: Number(process.env.HOLDFAST_TEST_SEED ?? 1) });

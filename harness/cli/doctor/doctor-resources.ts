@@ -5,7 +5,7 @@ import type { RequirementStatus, RequirementState } from '../../lab/providers/en
 import { compareVersions } from '../../domain/versions.ts';
 import { formatGib, LAB_MEMORY_BYTES } from '../../run/labs/capacity.ts';
 
-const MIN_NODEJS_VERSION = '20.19';
+const MIN_NODEJS_VERSION = '26';
 const GIB = 1024 ** 3;
 /** The free disk space that is needed for all images, their build stages, and the data of the hosts. */
 const REQUIRED_DISK_BYTES = { enough: 15 * GIB, least: 5 * GIB };

@@ -40,10 +40,9 @@ This machine cannot run labs until the missing requirements are met.
 });
 
 test.each([
-  ['20.19.0', 'ok'],
-  ['22.1.0', 'ok'],
-  ['20.18.3', 'missing'],
-  ['18.20.0', 'missing'],
+  ['26.0.0', 'ok'],
+  ['28.1.0', 'ok'],
+  ['24.18.3', 'missing'],
 ])('Node %s is %s', (version, state) => {
   expect(checkNodejsVersion(version).state).toBe(state);
 });

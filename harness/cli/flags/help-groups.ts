@@ -1,6 +1,5 @@
 // Defines which commands and flags --help shows, and under which headings. `--help --verbose` also shows the rarely needed ones.
 import type { Command } from 'commander';
-import { groupBy } from '../../util/grouped.ts';
 
 type NamesByHelpHeading = Readonly<Record<string, string>>;
 
@@ -54,7 +53,7 @@ function orderByHelpGroup<T extends { name(): string }>(
 export function configureHelpGroups(program: Command, showsAll: boolean): void {
   // Keep the groups in the order of the visible items. By default, commander orders them as the items were defined.
   const groupItems = <T>(_: T[], visible: T[], groupOf: (item: T) => string): Map<string, T[]> =>
-    new Map([...groupBy(visible, groupOf)].map(([heading, items]) => [heading, [...items]]));
+    new Map([...Map.groupBy(visible, groupOf)].map(([heading, items]) => [heading, [...items]]));
   program.configureHelp({
     groupItems,
     subcommandTerm: (command) => command.name(),

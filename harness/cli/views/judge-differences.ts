@@ -2,7 +2,6 @@
 import { CHECKS_BY_NAME } from '../../judge/verdict/checks/index.ts';
 import type { RunResultFile, ScenarioResult } from '../../judge/result/result.ts';
 import { numberedScenarioName } from '../../report/former-result.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatMsRange, formatMeasuredValue, formatMs, formatPercent } from '../../util/text.ts';
 
 export interface JudgementDifference {
@@ -80,7 +79,7 @@ function comparableScenarioValues(scenario: ScenarioResult): ComparableValue[] {
     comparableValue('VIP without holder', formatMs(vip.noHolderMs)),
     comparableValue('VIP with two holders', formatMs(vip.dualHolderMs)),
     ...(vip.staleArpMs === undefined ? [] : [comparableValue('stale ARP entry', formatMs(vip.staleArpMs))]),
-    ...[...groupBy(outages, ({ probe }) => probe)].map(([probe, own]) => {
+    ...[...Map.groupBy(outages, ({ probe }) => probe)].map(([probe, own]) => {
       const texts = own.map(
         (one) => `${formatMsRange(one.lowerMs, one.upperMs)} starting at ${formatMs(one.startMs)}`,
       );

@@ -9,7 +9,6 @@ import type { HostLossAnswer } from '../../lint/losses.ts';
 import type { AcceptedFinding, Defect } from '../../domain/finding.ts';
 import { type SimpleJunitCase, renderSimpleJunitXml } from '../../report/reporters/junit.ts';
 import { stripControlCharacters } from '../../util/escape.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize, formatNameList } from '../../util/text.ts';
 
 const FINDING_GROUP_HEADINGS = {
@@ -124,7 +123,7 @@ function survivalDetailLines({
   const list = (words: readonly string[]): string => new Intl.ListFormat('en-GB').format(words);
   return [
     ...broken.map(({ what, where }) => `Broken now: ${what}${what.includes(where) ? '' : ` (${where})`}.`),
-    ...[...groupBy(worstFirst, ({ cost }) => cost)].map(
+    ...[...Map.groupBy(worstFirst, ({ cost }) => cost)].map(
       ([cost, same]) => `Without ${joinHostsWithOr(same)}: ${cost}`,
     ),
     ...(answer === 'cannot tell' ? unknown.map((text) => `Unknown: ${text}`) : []),

@@ -15,7 +15,6 @@ import {
 import type { ReportedWorkloadLoss, HostRemovalReport } from '../../lint/without.ts';
 import { type SimpleJunitCase, renderSimpleJunitXml } from '../../report/reporters/junit.ts';
 import { stripControlCharacters } from '../../util/escape.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize, formatNameList } from '../../util/text.ts';
 import { alignColumns } from '../terminal/outputs.ts';
 
@@ -153,7 +152,7 @@ function lintWithoutHeadline(report: HostRemovalReport): string {
   if (answer === 'cannot tell')
     return `Cannot tell what would happen ${condition}.${report.keepsQuorum ? ' etcd keeps its quorum.' : ''}`;
   const certain = obstacles.filter((one) => one.isCertain && isOpenObstacle(one));
-  const harms = [...groupBy(certain, ({ problem }) => problem)].map(([problem, same]) =>
+  const harms = [...Map.groupBy(certain, ({ problem }) => problem)].map(([problem, same]) =>
     PROBLEM_CLAUSES[problem](same.map(({ where }) => where)),
   );
   const hasAccepted = obstacles.some(({ problem }) => problem !== 'not-checked');

@@ -18,7 +18,6 @@ import { endpointPort, hasVipHolder, keepalivedConfPath, distributionLayoutOf } 
 import { ETCD_PEER_PORT, ETCD_PORT } from '../../domain/ports.ts';
 import type { VrrpInstance } from '../../domain/vrrp.ts';
 import { EnvironmentError } from '../../util/errors.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { type HostSurvey, MAIN_PID_SHELL_FUNCTION } from '../survey/host-survey.ts';
 import { parseCommandLineFlags, toHostPath, findPodOfProgram, type StaticPod } from '../survey/manifests.ts';
 import { findProgramOnHost } from '../survey/settings.ts';
@@ -293,7 +292,7 @@ function parseFileFacts(facts: readonly HostFact[]): readonly FileFacts[] {
 
 /** Finds static pods with more than one manifest. kubelet also reads backup copies such as kube-apiserver.yaml.bak. */
 function duplicateManifestFacts({ pods }: HostSurvey): HostFact[] {
-  return [...groupBy(pods, ({ name }) => name)]
+  return [...Map.groupBy(pods, ({ name }) => name)]
     .filter(([name, same]) => name !== '' && same.length > 1)
     .map(([name]) => ['manifests', name]);
 }

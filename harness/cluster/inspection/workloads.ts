@@ -55,7 +55,7 @@ export async function readLeasesAndBudgets(
   });
   const known = budgets.flatMap((budget) => {
     if (!budget.status) return [];
-    const { expectedPods, desiredHealthy, currentHealthy } = budget.status;
+    const { expectedPods = 0, desiredHealthy = 0, currentHealthy = 0 } = budget.status;
     return {
       name: namespacedName(budget.metadata),
       expectedPods,

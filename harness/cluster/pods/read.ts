@@ -21,7 +21,6 @@ import {
 import { isUnread, type SnapshotSection } from '../../domain/snapshot.ts';
 import type { JournalWriter } from '../../record/events.ts';
 import type { RunClock } from '../../util/clock.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { InspectionCoverage } from '../inspection/coverage.ts';
 import { readPodWebhooks } from '../inspection/webhooks.ts';
 import { readPodBudgets } from '../inspection/workloads.ts';
@@ -97,7 +96,7 @@ async function readClusterPods(api: KubeApi, nodes: readonly k8s.V1Node[]): Prom
     );
     return own.length === 0 ? pod : { ...pod, volumes: [...own, ...(pod.volumes ?? [])] };
   };
-  const byWorkload = groupBy(pods, ({ owner: { kind, name } }) => `${kind} ${name}`);
+  const byWorkload = Map.groupBy(pods, ({ owner: { kind, name } }) => `${kind} ${name}`);
   const workloads = [...byWorkload].flatMap(([key, same]) =>
     same.slice(0, 1).map(({ owner, isWanted }): WorkloadFacts => ({
       ...owner,

@@ -4,7 +4,6 @@ import { ignoreHttpStatus, listObjectsAtPath } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import type { SnapshotSection } from '../../domain/snapshot.ts';
 import type { ClusterRoutes, ServiceFacts } from '../../domain/workloads/pods.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { InspectionCoverage } from '../inspection/coverage.ts';
 import { hasMatchingRule, listWebhooks } from '../inspection/webhooks.ts';
 import type { NodesByAddress } from './addresses.ts';
@@ -31,7 +30,7 @@ export function readRoutes(api: KubeApi, byAddress: NodesByAddress): Promise<Sna
       // The pods section reports a missing right to list webhooks.
       listWebhooks(api).catch(ignoreHttpStatus(403, 404)),
     ]);
-    const byService = groupBy(endpoints, ({ service }) => service);
+    const byService = Map.groupBy(endpoints, ({ service }) => service);
     return {
       services: services
         .filter(({ name }) => name !== API_SERVICE)

@@ -21,7 +21,6 @@ import {
   isUnread,
   type Snapshot,
 } from '../../domain/snapshot.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ApiserverAccess } from '../inspection/apiservers.ts';
@@ -105,7 +104,7 @@ async function omitPatchedFlags(
   lost: readonly LostFlag[],
   coverage: InspectionCoverage,
 ): Promise<readonly LostFlag[]> {
-  const perHost = [...groupBy(lost, ({ host }) => host)].map(async ([name, flags]) => {
+  const perHost = [...Map.groupBy(lost, ({ host }) => host)].map(async ([name, flags]) => {
     if (!topology.hosts.some((plan) => plan.name === name)) return flags;
     const patches = await coverage
       .of('lostFlags', name)

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseHaproxyCfg } from './haproxy-cfg.ts';
 
@@ -166,7 +166,7 @@ describe('HTTP checks', () => {
   });
 });
 
-test('layout does not matter', () => {
+test('layout does not matter', async () => {
   const lines = [
     'defaults',
     'mode tcp',
@@ -178,7 +178,7 @@ test('layout does not matter', () => {
   const expected = parseHaproxyCfg(lines.join('\n'));
   const space = fc.constantFrom('', ' ', '\t', '    ');
   const comment = fc.constantFrom('', ' # server b :1', '#"');
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(space, comment), { minLength: 6, maxLength: 6 }),
       fc.constantFrom('\n', '\r\n'),

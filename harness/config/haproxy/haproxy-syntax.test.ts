@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseHaproxySections, tokenizeHaproxyLine } from './haproxy-syntax.ts';
 
@@ -29,7 +29,7 @@ describe('tokenizeHaproxyLine', () => {
     });
   });
 
-  test('reads back every word, however it is written', () => {
+  test('reads back every word, however it is written', async () => {
     const special = /[\\"'#\s$]/g;
     const styles = [
       (word: string) => (word === '' ? '""' : word.replaceAll(special, escaped)),
@@ -39,7 +39,7 @@ describe('tokenizeHaproxyLine', () => {
     ];
     const character = fc.constantFrom('a', 'x', '1', ':', '-', '\\', '"', "'", '#', ' ', '$', 'é');
     const word = fc.record({ text: fc.string({ unit: character }), style: fc.constantFrom(...styles) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(word), fc.constantFrom(' ', '\t', '   '), (words, space) => {
         const line = words.map(({ text, style }) => style(text)).join(space);
         expect(tokenizeHaproxyLine(line)).toMatchObject({
@@ -102,7 +102,7 @@ frontend no
     ]);
   });
 
-  test('accepts any text', () => {
+  test('accepts any text', async () => {
     const piece = fc.constantFrom(
       '.if',
       '.elif',
@@ -123,7 +123,7 @@ frontend no
       '{',
       'x41',
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.oneof(piece, fc.string())), (pieces) => {
         expect(parseHaproxySections(pieces.join('')).sections).toBeInstanceOf(Array);
       }),

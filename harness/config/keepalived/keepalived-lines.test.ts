@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UsageError } from '../../util/errors.ts';
 import { readKeepalivedConf } from './keepalived-conf.ts';
@@ -99,8 +99,8 @@ const source = {
   readInclude: (pattern: string) => [{ file: pattern, text: pattern.replace('=', ' ') }],
 };
 
-test('an instance is the same in whatever way its settings are written', () => {
-  fc.assert(
+test('an instance is the same in whatever way its settings are written', async () => {
+  await fc.assert(
     fc.property(
       SETTINGS,
       fc.array(fc.nat(STYLES.length - 1), { minLength: 6, maxLength: 6 }),
@@ -140,7 +140,7 @@ test('an instance is the same in whatever way its settings are written', () => {
   );
 });
 
-test('no input causes anything but an error for the user', () => {
+test('no input causes anything but an error for the user', async () => {
   const token = fc.constantFrom(
     ...[
       'vrrp_instance',
@@ -181,7 +181,7 @@ test('no input causes anything but an error for the user', () => {
     fc.array(token, { maxLength: 60 }).map((tokens) => tokens.join(' ')),
     fc.string({ unit: 'binary', maxLength: 80 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (conf) => {
       try {
         readKeepalivedConf(conf, source);

@@ -3,7 +3,6 @@ import { type Description, hostsWithRole, vipCandidateHosts } from '../../domain
 import { endpointBalancerHosts } from '../../domain/endpoint.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { SnapshotSections } from '../../domain/snapshot.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { findApiBackends } from '../haproxy/api-backends.ts';
 import { parseInstallerFile } from '../installers.ts';
 import { mergeDocumentsOfKind, userKubeadmDocuments } from './kubeadm-documents.ts';
@@ -24,7 +23,7 @@ export function userApiBalancers(topology: Description): SnapshotSections['balan
 }
 
 function oncePerFile<Read extends { readonly file: string }>(all: readonly Read[]): Read[] {
-  return [...groupBy(all, ({ file }) => file).values()].flatMap((same) => same.slice(0, 1));
+  return [...Map.groupBy(all, ({ file }) => file).values()].flatMap((same) => same.slice(0, 1));
 }
 
 function mergedKubeadmSettings(topology: Description): InstallerFile[] {

@@ -6,7 +6,6 @@ import {
   kubectlProgram,
   releaseFactsOf,
 } from '../../domain/facts.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { firstUnavailableReason, impairedEffect, checkEachTarget } from '../fault.ts';
 import { defineHostFault } from '../undo/on-host.ts';
 import { independentSteps, UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
@@ -47,7 +46,7 @@ ${kubectlWithShortTimeout(topology)} drain ${node} --ignore-daemonsets ${drainFl
 ${throughAnyApiserver(topology, `${kubectlWithShortTimeout(topology)} uncordon ${node}`)}
 fi
 rm -f ${cordonMarker(node)}`;
-    return [...groupBy(targets, (target) => hostThatDrains(target, topology))].map(([host, nodes]) => ({
+    return [...Map.groupBy(targets, (target) => hostThatDrains(target, topology))].map(([host, nodes]) => ({
       host,
       inject: nodes.map(inject).join('\n'),
       undo: independentSteps(...nodes.map(undo)),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TOPOLOGY } from '../../../test/fixtures/runs/good-run-plan.ts';
 import { hostsWithRole } from '../../domain/description.ts';
@@ -48,8 +48,8 @@ describe('a partition', () => {
     expect(openLinks(targets, params)).toEqual(expected);
   });
 
-  test('into a ring lets every host receive from a different majority', () => {
-    fc.assert(
+  test('into a ring lets every host receive from a different majority', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 3, max: 9 }), (number) => {
         const hosts = Array.from({ length: number }, (_, index) => ({
           name: `host${index}`,

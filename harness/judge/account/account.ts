@@ -4,7 +4,6 @@ import { damageFromFaults } from '../../model/damage.ts';
 import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { isNodePortClientSeries } from '../../record/live-state.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { shortenExplanation } from '../verdict/check.ts';
 import { worstPredictions } from '../promise/expectations/predictions.ts';
 import { recordedQuorum } from '../promise/expectations/recorded-cluster.ts';
@@ -69,7 +68,7 @@ function impactOnClients(set: JudgedFaults, faults: readonly InjectedFault[]): C
   const { record, result, deciding } = set;
   const hit = faults.flatMap(({ prepared }) => prepared.target.split(','));
   const all = probeSeriesOf(record).filter(({ definition }) => isClientProbe(definition));
-  const measured = [...groupBy(all, ({ definition }) => clientName(definition, result)).values()].flatMap(
+  const measured = [...Map.groupBy(all, ({ definition }) => clientName(definition, result)).values()].flatMap(
     (same) => {
       const elsewhere = same.filter(
         ({ definition: { from = '', host = '' } }) => ![from, host].some((one) => hit.includes(one)),

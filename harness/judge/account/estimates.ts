@@ -1,6 +1,5 @@
 // Estimates from the cluster's state what clients lost that no probe measured.
 import { NODES_LIMIT_SUBJECT } from '../../record/capabilities.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { limitsInForce } from '../promise/limits-in-force.ts';
 import { outageLimitMs } from '../promise/limits.ts';
 import { HEARTBEATS } from '../timeline/clients.ts';
@@ -43,7 +42,7 @@ function byReadyPods({ time, result }: JudgedFaults, isApiLost: boolean): Client
 
 /** Older records have no probe that starts pods. No pod starts while the lease of a leader is not renewed. */
 function byLeases({ record, result, time }: JudgedFaults): ClientImpact[] {
-  const leases = [...groupBy(eventsOfType(record.events, 'lease'), ({ lease }) => lease).values()];
+  const leases = [...Map.groupBy(eventsOfType(record.events, 'lease'), ({ lease }) => lease).values()];
   const gaps = leases.flatMap((renewals) =>
     renewals.slice(1).flatMap(({ atMs }, index) => {
       const startMs = renewals[index]?.atMs ?? atMs;

@@ -1,5 +1,4 @@
 // Lists the failures that a run has tried, worst first, each with the one client whose loss stands for it.
-import { groupBy } from '../../util/grouped.ts';
 import { truncateMiddle, withoutFullStop } from '../../util/text.ts';
 import { NOTE_LENGTH } from '../verdict/check.ts';
 import { countsTowardsVerdict, scenarioDisplayName, type ScenarioResult } from '../result/result.ts';
@@ -220,7 +219,7 @@ function byTrialSeverity(one: Trial, other: Trial): number {
  */
 export function worstOfEachFailure(trials: readonly Trial[]): Trial[] {
   return [
-    ...groupBy(trials, ({ label, scenario: { drill, name, title } }) =>
+    ...Map.groupBy(trials, ({ label, scenario: { drill, name, title } }) =>
       [label, drill && name, title].join(),
     ).values(),
   ]

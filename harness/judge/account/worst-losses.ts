@@ -1,5 +1,4 @@
 // Chooses the losses that the first screen of a run names.
-import { groupBy } from '../../util/grouped.ts';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../timeline/outages.ts';
 import { NOTABLE_OVERLAP_MS } from './failures.ts';
 import { byLossSeverity, isLasting, isOwnProbe, type Loss, lossesOf, shownLengthMs } from './losses.ts';
@@ -35,7 +34,7 @@ export function worstLossesOf(trials: readonly Trial[]): WorstLosses {
     all.find(({ client, trial: { set, scenario } }) => set && client === worstApiClient(set, scenario));
   const named = new Set([worst, ended, main].map((one) => one && kindOf(one)));
   const notable = all.filter((one) => one.isLasting || shownLengthMs(one.cost) >= MIN_NOTICEABLE_OUTAGE_MS);
-  const others = [...groupBy(notable, kindOf)].flatMap(([kind, same]) =>
+  const others = [...Map.groupBy(notable, kindOf)].flatMap(([kind, same]) =>
     named.has(kind) ? [] : same.slice(0, 1),
   );
   const [twoHolders] = trials

@@ -2,7 +2,6 @@
 // instead.
 import { missingRequirement } from '../../domain/facts.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { type ExpectedFailover, expectedFailoverAfter } from '../promise/failover/premise.ts';
 import type { MaintenanceOrderAdvice } from '../result/order.ts';
 import { injectedFaults } from '../timeline/scenario-view.ts';
@@ -19,7 +18,7 @@ export function adviseMaintenanceOrder(record: ScenarioRecord): readonly Mainten
     const move = expectedFailoverAfter(record, { ...step, effect: { processesDown } });
     return 'missing' in move ? [] : [{ host, failover, move }];
   });
-  return [...groupBy(costly, ({ host }) => host)].flatMap(([host, some]) => {
+  return [...Map.groupBy(costly, ({ host }) => host)].flatMap(([host, some]) => {
     const sumMs = some.reduce((sum, { failover }) => sum + failover.apiMs, 0);
     // The VIP stays away during all steps on the host, so it has to move only once.
     const movedMs = Math.max(...some.map(({ move }: { readonly move: ExpectedFailover }) => move.apiMs));

@@ -1,7 +1,6 @@
 // Compares the outages of a run with the outages of the run before a design change.
 import type { DesignChange, OutageRange } from '../../record/design-change.ts';
 import { API_CLIENT_SERIES_FILTERS } from '../../record/live-state.ts';
-import { groupBy } from '../../util/grouped.ts';
 import type { OutageBeforeAndAfter, DesignChangeResult } from '../result/design-change.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../result/result.ts';
 import { longestOutageOf } from '../timeline/streaks.ts';
@@ -21,7 +20,7 @@ export function outageRanges(
   scenarios: readonly ScenarioResult[],
 ): readonly (OutageRange & { readonly capability: ComparedCapability })[] {
   const measured = scenarios.filter((one) => countsTowardsVerdict(one) && one.verdict !== 'invalid');
-  return [...groupBy(measured, ({ name }) => name)].flatMap(([scenario, repetitions]) =>
+  return [...Map.groupBy(measured, ({ name }) => name)].flatMap(([scenario, repetitions]) =>
     COMPARED_CAPABILITIES.flatMap((capability) => {
       const longest = repetitions.flatMap((one) => longestOutage(one, capability) ?? []);
       if (longest.length === 0) return [];

@@ -7,7 +7,6 @@ import { applyAllVrrpRules } from '../../lint/keepalived/instances.ts';
 import { capabilityMeasuredBy } from '../../model/prediction.ts';
 import { API_ACCESS_CAPABILITIES } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatDuration, formatVerdictTime } from '../../util/text.ts';
 import { isApplicationOnOwnDesign } from '../timeline/application.ts';
 import { faultPhases, type ScenarioPhase } from '../promise/expectations/predictions.ts';
@@ -93,7 +92,7 @@ function describeMisleadingHealth(record: ScenarioRecord, phase: ScenarioPhase):
     ({ definition }) =>
       definition.capability === 'apiserver' && useless.includes(capabilityMeasuredBy(definition)),
   );
-  const byEndpoint = groupBy(apiservers, ({ definition }) => new URL(definition.url).pathname);
+  const byEndpoint = Map.groupBy(apiservers, ({ definition }) => new URL(definition.url).pathname);
   const times = [...byEndpoint].flatMap(([endpoint, series]) => {
     const lags = series.map(({ samples }) => {
       const during = samples.filter(({ atMs }) => atMs >= writes.startMs && atMs <= writes.lastFailedMs);

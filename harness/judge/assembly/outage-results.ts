@@ -1,7 +1,6 @@
 // Computes the outages for result.json.
 import type { FailureKind, ScenarioRecord } from '../../record/events.ts';
 import { describeSampleFailure } from '../../record/failures.ts';
-import { groupBy } from '../../util/grouped.ts';
 import type { OutageResult, ScenarioResult } from '../result/result.ts';
 import { type ProbeSeries, probeSeriesOf } from '../timeline/scenario-view.ts';
 import type { Outage } from '../timeline/outages.ts';
@@ -14,7 +13,7 @@ function outageResultConverter({ definition, samples }: ProbeSeries): (outage: O
   const failed = samples.filter(({ ok }) => !ok);
   return ({ startMs, lastFailedMs, endMs, lowerMs, upperMs, failures, samples: count, failureKinds }) => {
     const own = failed.filter(({ atMs }) => startMs <= atMs && atMs <= lastFailedMs);
-    const reasons = [...groupBy(own, (one) => describeSampleFailure(one, definition.timeoutMs))];
+    const reasons = [...Map.groupBy(own, (one) => describeSampleFailure(one, definition.timeoutMs))];
     const [reason, same] = reasons.toSorted(([, one], [, other]) => other.length - one.length)[0] ?? [];
     return {
       probe: definition.name,

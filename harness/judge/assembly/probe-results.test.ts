@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { goodRun, HOLDER, MOMENTS, SUCCESSOR } from '../../../test/fixtures/runs/good-run.ts';
 import { recordOf } from '../../../test/fixtures/runs/record-of.ts';
@@ -135,7 +135,7 @@ describe('the windows of a series', () => {
     expect(during).toEqual({ samples: 0, failures: 0, availability: undefined, latencyMs: undefined });
   });
 
-  test('contain every sample exactly once, for any fault', () => {
+  test('contain every sample exactly once, for any fault', async () => {
     const anySamples = fc.array(
       fc.tuple(fc.integer({ min: 0, max: 1000 }), fc.boolean()).map(([atMs, ok]) => sampleAt(atMs, ok)),
     );
@@ -146,7 +146,7 @@ describe('the windows of a series', () => {
       }),
       { nil: undefined },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(anySamples, anyFault, (series, fault) => {
         const windows = summarizeFaultWindows(
           series,
@@ -160,8 +160,8 @@ describe('the windows of a series', () => {
     );
   });
 
-  test('never have a higher availability with one more failure', () => {
-    fc.assert(
+  test('never have a higher availability with one more failure', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { minLength: 1 }), fc.nat(), (oks, nth) => {
         const of = (marks: readonly boolean[]): number =>
           summarizeSamples(marks.map((ok, index) => sampleAt(index, ok))).availability ?? NaN;
@@ -181,8 +181,8 @@ function nearestRank(values: readonly number[], share: number): number {
 }
 
 describe('a latency summary', () => {
-  test('has the exact percentiles', () => {
-    fc.assert(
+  test('has the exact percentiles', async () => {
+    await fc.assert(
       fc.property(durationsMs, (values) => {
         const { p50, p95, p99 } = latencyPercentiles(taking(values)) ?? {};
         expect([p50, p95, p99]).toEqual([0.5, 0.95, 0.99].map((share) => nearestRank(values, share)));
@@ -190,8 +190,8 @@ describe('a latency summary', () => {
     );
   });
 
-  test('has increasing percentiles and the exact maximum', () => {
-    fc.assert(
+  test('has increasing percentiles and the exact maximum', async () => {
+    await fc.assert(
       fc.property(durationsMs, (values) => {
         const { p50 = NaN, p95 = NaN, p99 = NaN, max = NaN } = latencyPercentiles(taking(values)) ?? {};
         expect(p50).toBeLessThanOrEqual(p95);

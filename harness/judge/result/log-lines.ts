@@ -2,7 +2,6 @@
 import { isApiClientSeries } from '../../record/live-state.ts';
 import type { ApplicationLogLine } from '../../record/application.ts';
 import type { LogLine } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import type { ScenarioResult } from './result.ts';
 
 /** Matches warning and error levels as klog, zap, logrus, slog, capnslog and HAProxy print them. */
@@ -97,7 +96,7 @@ export function linesClosestToKeyEvents<Line extends AnyLogLine>(
   const moments = keyEventTimesMs(result);
   const distanceMs = ({ atMs }: Line): number =>
     Math.min(...moments.map((momentMs) => Math.abs(atMs - momentMs)));
-  const ranked = [...groupBy(lines, sourceOf).values()]
+  const ranked = [...Map.groupBy(lines, sourceOf).values()]
     .flatMap((group) =>
       group
         .map((line) => ({ line, distanceMs: distanceMs(line) }))

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { judgeAgainstLimit, VERDICTS, worstCleanliness, worstVerdict } from './verdict.ts';
 
@@ -15,8 +15,8 @@ describe('combining verdicts', () => {
     expect(worstCleanliness([])).toBe('unknown');
   });
 
-  it('returns a pass only if every part passed', () => {
-    fc.assert(
+  it('returns a pass only if every part passed', async () => {
+    await fc.assert(
       fc.property(fc.array(verdicts, { minLength: 1 }), (parts) => {
         expect(worstVerdict(parts) === 'pass').toBe(parts.every((part) => part === 'pass'));
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ArpEntry, PowerChanged, VipAddressEvent } from '../../record/events.ts';
 import { buildArpTimeline, type ArpTimeline, type UncertainHolderPeriod } from './arp-timeline.ts';
@@ -118,8 +118,8 @@ describe('for any entries and any holders', () => {
     fc.array(anyDoubt, { maxLength: 3 }),
   ] as const;
 
-  test('every watched time has exactly one state', () => {
-    fc.assert(
+  test('every watched time has exactly one state', async () => {
+    await fc.assert(
       fc.property(...anyInput, (entries, events, doubts) => {
         const timeline = buildArpTimeline(entries, holders(...events), END_MS, doubts);
         const { watchedMs, freshMs, unresolvedMs, staleMs } = summed(timeline);
@@ -135,8 +135,8 @@ describe('for any entries and any holders', () => {
     );
   });
 
-  test('uncertainty about the holder never narrows the bounds', () => {
-    fc.assert(
+  test('uncertainty about the holder never narrows the bounds', async () => {
+    await fc.assert(
       fc.property(...anyInput, (entries, events, doubts) => {
         const certain = summed(buildArpTimeline(entries, holders(...events), END_MS)).staleMs;
         const uncertain = summed(buildArpTimeline(entries, holders(...events), END_MS, doubts)).staleMs;
@@ -146,9 +146,9 @@ describe('for any entries and any holders', () => {
     );
   });
 
-  test('the order of events with different times does not matter', () => {
+  test('the order of events with different times does not matter', async () => {
     const distinct = fc.uniqueArray(anyEntry, { maxLength: 12, selector: (one) => one.atMs });
-    fc.assert(
+    await fc.assert(
       fc.property(distinct, fc.array(anyHolding, { maxLength: 12 }), (entries, events) => {
         const vip = holders(...events);
         expect(buildArpTimeline(entries.toReversed(), vip, END_MS)).toEqual(
@@ -158,8 +158,8 @@ describe('for any entries and any holders', () => {
     );
   });
 
-  test('the true stale time lies within the bounds even if the injection time is uncertain', () => {
-    fc.assert(
+  test('the true stale time lies within the bounds even if the injection time is uncertain', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 100, max: 300 }),
         fc.integer({ min: 0, max: 100 }),

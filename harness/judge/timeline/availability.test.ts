@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
@@ -19,8 +19,8 @@ const observed = fc
     phase: fc.double({ min: 0, max: 0.999, noNaN: true }),
     startsUp: fc.boolean(),
     stateMs: fc.array(fc.double({ min: 1010, max: 6000, noNaN: true }), { minLength: 1, maxLength: 8 }),
-    lateMs: fc.infiniteStream(fc.double({ min: 0, max: 4, noNaN: true })),
-    order: fc.infiniteStream(fc.integer()),
+    lateMs: fc.iterator(fc.double({ min: 0, max: 4, noNaN: true }), { minLength: Infinity }),
+    order: fc.iterator(fc.integer(), { minLength: Infinity }),
   })
   .map(({ intervalMs, phase, startsUp, stateMs, lateMs, order }) => {
     const changes = stateMs.map((_, index) => stateMs.slice(0, index + 1).reduce((sum, one) => sum + one, 0));
@@ -76,8 +76,8 @@ describe('the availability', () => {
     expect(availabilityBounds(series(picture))?.upper).toBeCloseTo(1 - 800 / 2000, 9);
   });
 
-  test('has bounds that contain the true value, for any outages, interval, lateness and order', () => {
-    fc.assert(
+  test('has bounds that contain the true value, for any outages, interval, lateness and order', async () => {
+    await fc.assert(
       fc.property(observed, ({ samples, shuffled, trueShare }) => {
         fc.pre(samples.length > 1);
         const bounds = availabilityBounds(shuffled);
@@ -88,8 +88,8 @@ describe('the availability', () => {
     );
   });
 
-  test('has ordered bounds between 0 and 1', () => {
-    fc.assert(
+  test('has ordered bounds between 0 and 1', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom('+', '-'), { minLength: 2, maxLength: 60 }), (marks) => {
         const { lower = NaN, upper = NaN } = availabilityBounds(series(marks.join(''))) ?? {};
         expect(lower).toBeGreaterThanOrEqual(0);

@@ -8,7 +8,6 @@ import {
 import type { HostFaultKind, MaintenanceKind, ProcessFaultKind } from '../../domain/fault-kinds.ts';
 import { hostsByZoneTarget } from '../../domain/zones.ts';
 import type { FaultPrepared } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { capitalize } from '../../util/text.ts';
 import type { FailureResult } from '../result/impact.ts';
 
@@ -170,14 +169,14 @@ function commonHostKind(names: readonly string[], topology: Description): HostKi
 export function mergeSimilarFaults(all: readonly FaultOnHosts[]): readonly FaultOnHosts[] {
   const place = ({ event, hosts }: FaultOnHosts): string =>
     CLUSTER_WIDE_LABELS.includes(event) ? event : hosts.join();
-  const byHosts = [...groupBy(all, place).values()].flatMap((same) => {
+  const byHosts = [...Map.groupBy(all, place).values()].flatMap((same) => {
     const events = new Set(same.map(({ event }) => event));
     if (events.has(UPGRADE_LABEL)) events.delete(DRAIN_LABEL);
     return same.slice(0, 1).map((first) => ({ ...first, event: [...events].join(', ') }));
   });
   const roleOf = ({ kind, role = 'control-plane node' }: FaultOnHosts): HostKind =>
     kind === 'VIP holder' || kind === 'standby' ? role : kind;
-  return [...groupBy(byHosts, (loss) => `${roleOf(loss)} ${loss.event}`).values()].flatMap((same) => {
+  return [...Map.groupBy(byHosts, (loss) => `${roleOf(loss)} ${loss.event}`).values()].flatMap((same) => {
     const hosts = [...new Set(same.flatMap((loss) => loss.hosts))].toSorted();
     return same.length === 1
       ? same

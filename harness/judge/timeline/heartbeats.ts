@@ -5,7 +5,6 @@ import { damageFromFaults } from '../../model/damage.ts';
 import type { FaultPrepared, ScenarioRecord } from '../../record/events.ts';
 import { type HeartbeatEvent, isLateHeartbeat } from '../../record/heartbeats.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { memoize } from '../../util/memoize.ts';
 import { formatVerdictTimeRange } from '../../util/text.ts';
 import type { HeartbeatGap, HeartbeatResult } from '../result/heartbeats.ts';
@@ -43,7 +42,7 @@ export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
 /** Returns undefined if the record has no heartbeats. */
 export const heartbeatsOf = memoize(
   (record: ScenarioRecord): HeartbeatResult | undefined => {
-    const byNode = groupBy(sortedByTime(eventsOfType(record.events, 'heartbeat')), ({ node }) => node);
+    const byNode = Map.groupBy(sortedByTime(eventsOfType(record.events, 'heartbeat')), ({ node }) => node);
     if (byNode.size === 0) return undefined;
     const gaps = [...byNode.values()].flatMap((beats) => gapsOfNode(record, beats));
     return {

@@ -1,5 +1,5 @@
 // The ledger, tested with simulated stores that keep or lose writes.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { auditLedger, type LedgerWrite, type LedgerEntry } from './ledger.ts';
 
@@ -64,8 +64,8 @@ const CLEAN = {
 };
 
 describe('a ledger', () => {
-  test('of a correct store has no findings, even with concurrent writes', () => {
-    fc.assert(
+  test('of a correct store has no findings, even with concurrent writes', async () => {
+    await fc.assert(
       fc.property(fc.array(anyWrite, { maxLength: 40 }), (writes) => {
         const { appends, ...read } = correctStore(writes);
         const account = auditLedger(appends, read);
@@ -77,8 +77,8 @@ describe('a ledger', () => {
     );
   });
 
-  test('reports exactly the missing acknowledged records as lost', () => {
-    fc.assert(
+  test('reports exactly the missing acknowledged records as lost', async () => {
+    await fc.assert(
       fc.property(fc.array(anyWrite, { maxLength: 40 }), fc.func(fc.boolean()), (writes, isGone) => {
         const { appends, entries, atMs } = correctStore(writes);
         const gone = new Set(entries.filter(({ record }) => isGone(record)).map(({ record }) => record));
@@ -93,8 +93,8 @@ describe('a ledger', () => {
     );
   });
 
-  test('reports a record that is stored before an earlier one with the same key', () => {
-    fc.assert(
+  test('reports a record that is stored before an earlier one with the same key', async () => {
+    await fc.assert(
       fc.property(fc.array(anyWrite, { minLength: 2, maxLength: 30 }), (writes) => {
         const { appends, entries, atMs } = correctStore(writes);
         const pair = orderedPair(appends);

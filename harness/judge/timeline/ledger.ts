@@ -1,6 +1,5 @@
 // Compares the outcome of every write with what was read back afterwards.
 import type { LedgerRead, Sample, ScenarioRecord } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import type { WritesResult } from '../result/result.ts';
 import { eventsOfType, injectedFaults } from './scenario-view.ts';
 
@@ -77,7 +76,7 @@ export function auditLedger(
   const first = appends[0]?.record ?? 1;
   const entries = all.filter(({ record }) => record >= first);
   const storedRevisions = new Map(
-    [...groupBy(entries, ledgerRecordName)].map(([name, found]) => [
+    [...Map.groupBy(entries, ledgerRecordName)].map(([name, found]) => [
       name,
       found.map(({ revision }) => revision),
     ]),
@@ -165,7 +164,7 @@ function recordsOutOfOrder(
     const revision = append.revision ?? storedRevisions.get(ledgerRecordName(append))?.[0];
     return revision === undefined ? [] : [{ append, revision }];
   });
-  return [...groupBy(placed, ({ append }) => append.key).values()].flatMap(orderViolationsOfKey);
+  return [...Map.groupBy(placed, ({ append }) => append.key).values()].flatMap(orderViolationsOfKey);
 }
 
 function orderViolationsOfKey(placed: readonly WriteWithRevision[]): string[] {
@@ -198,7 +197,7 @@ function auditRecordNumbers(
   appends: readonly LedgerWrite[],
   entries: readonly LedgerEntry[],
 ): Pick<LedgerAudit, 'unaccounted' | 'repeated'> {
-  const appended = groupBy(appends, ({ record }) => record);
+  const appended = Map.groupBy(appends, ({ record }) => record);
   const [first = 1, highest = 0] = [appends[0]?.record, appends.at(-1)?.record];
   const missing = Array.from({ length: highest - first + 1 }, (_, index) => first + index).filter(
     (number) => !appended.has(number),

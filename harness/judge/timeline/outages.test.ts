@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import { type Outage, outagesOf } from './outages.ts';
@@ -53,7 +53,7 @@ test.each([
   expect(disruptionsAtEnd(pattern).at(-1)?.endMs === undefined).toBe(isOpen);
 });
 
-test('a further failure never shortens or divides a disruption', () => {
+test('a further failure never shortens or divides a disruption', async () => {
   const patterns = fc
     .array(fc.tuple(fc.nat(12), fc.nat(60)), { minLength: 1 })
     .map((all) => all.map((one) => burst(...one)).join(''));
@@ -64,5 +64,5 @@ test('a further failure never shortens or divides a disruption', () => {
       worse.some((one) => one.startMs <= startMs && one.lastFailedMs >= lastFailedMs),
     );
   });
-  fc.assert(property, { numRuns: 2_000 });
+  await fc.assert(property, { numRuns: 2_000 });
 });

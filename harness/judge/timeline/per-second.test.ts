@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
@@ -38,14 +38,14 @@ describe('the per-second view', () => {
     expect(countOpenShiftDisruptions(fine)).toEqual({ disruptions: 0, disruptedS: 0 });
   });
 
-  test('has the true length of an outage, to within one probe interval and one second', () => {
-    fc.assert(
+  test('has the true length of an outage, to within one probe interval and one second', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 5, max: 1000 }),
         fc.double({ min: 0, max: 0.999, noNaN: true }),
         fc.double({ min: 2000, max: 4000, noNaN: true }),
         fc.double({ min: 1, max: 9000, noNaN: true }),
-        fc.infiniteStream(fc.double({ min: 0, max: 3, noNaN: true })),
+        fc.iterator(fc.double({ min: 0, max: 3, noNaN: true }), { minLength: Infinity }),
         (intervalMs, phase, downMs, lengthMs, late) => {
           const number = Math.ceil((downMs + lengthMs + 3000) / intervalMs);
           const samples = Array.from({ length: number }, (_, index): Sample => {
@@ -65,9 +65,9 @@ describe('the per-second view', () => {
     );
   });
 
-  test('has no more disrupted seconds than the series is long, and at least one per disruption', () => {
+  test('has no more disrupted seconds than the series is long, and at least one per disruption', async () => {
     const marks = fc.array(fc.constantFrom('+', '-', ' '), { minLength: 1, maxLength: 60 });
-    fc.assert(
+    await fc.assert(
       fc.property(marks, (picture) => {
         const seen = countOpenShiftDisruptions(seconds(picture.join('')));
         const { disruptions = 0, disruptedS = 0 } = seen ?? {};

@@ -15,7 +15,6 @@ import type {
   ScenarioRecord,
 } from '../../record/events.ts';
 import { isApiClientSeries } from '../../record/live-state.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { memoize } from '../../util/memoize.ts';
 import { sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
 import { countDrainingAsSuccess, excuseBriefThrottling, widenByRequestDuration } from './as-clients.ts';
@@ -45,7 +44,7 @@ export function eventsOfType<Type extends JournalEvent['type']>(
 }
 
 const groupEventsByType = memoize(
-  (events: readonly JournalEvent[]) => groupBy(events, ({ type }) => type),
+  (events: readonly JournalEvent[]) => Map.groupBy(events, ({ type }) => type),
   (events) => events.length,
 );
 
@@ -157,7 +156,7 @@ export function probeDetectionMs(definition: ProbeDefinition): number {
 }
 
 const samplesByProbe = memoize(
-  ({ events }: ScenarioRecord) => groupBy(eventsOfType(events, 'sample'), ({ probe }) => probe),
+  ({ events }: ScenarioRecord) => Map.groupBy(eventsOfType(events, 'sample'), ({ probe }) => probe),
   eventCount,
 );
 

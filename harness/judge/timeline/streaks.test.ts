@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sampleAt } from '../../../test/fixtures/runs/sample-at.ts';
 import type { Sample } from '../../record/events.ts';
@@ -67,8 +67,8 @@ const observed = fc
     phaseMs: fc.integer({ min: 0, max: 500 }),
     fromMs: fc.double({ min: 600, max: 3000, noNaN: true }),
     lengthMs: fc.double({ min: 0.001, max: 4000, noNaN: true }),
-    lateMs: fc.infiniteStream(fc.double({ min: 0, max: 3, noNaN: true })),
-    order: fc.infiniteStream(fc.integer()),
+    lateMs: fc.iterator(fc.double({ min: 0, max: 3, noNaN: true }), { minLength: Infinity }),
+    order: fc.iterator(fc.integer(), { minLength: Infinity }),
   })
   .map(({ intervalMs, phaseMs, fromMs, lengthMs, lateMs, order }) => {
     const number = Math.ceil((fromMs + lengthMs + 1500) / intervalMs);
@@ -84,8 +84,8 @@ const observed = fc
   });
 
 describe('for any outage and probe interval', () => {
-  test('the bounds contain the true length and differ by at most two intervals and the lateness', () => {
-    fc.assert(
+  test('the bounds contain the true length and differ by at most two intervals and the lateness', async () => {
+    await fc.assert(
       fc.property(observed, ({ shuffled, intervalMs, lengthMs }) => {
         const outages = streaksOf(shuffled);
         if (lengthMs > intervalMs + 3) expect(outages).toHaveLength(1);
@@ -99,16 +99,16 @@ describe('for any outage and probe interval', () => {
     );
   });
 
-  test('the order of the samples does not matter', () => {
-    fc.assert(
+  test('the order of the samples does not matter', async () => {
+    await fc.assert(
       fc.property(observed, ({ samples, shuffled }) => {
         expect(streaksOf(shuffled)).toEqual(streaksOf(samples));
       }),
     );
   });
 
-  test('lost samples only widen the bounds', () => {
-    fc.assert(
+  test('lost samples only widen the bounds', async () => {
+    await fc.assert(
       fc.property(observed, fc.integer({ min: 2, max: 9 }), ({ samples }, nth) => {
         const [whole] = streaksOf(samples);
         const [thinned] = streaksOf(samples.filter((_, index) => index % nth !== 0));
@@ -123,8 +123,8 @@ describe('for any outage and probe interval', () => {
 describe('for any series', () => {
   const marks = fc.array(fc.constantFrom('+', '-'), { minLength: 1, maxLength: 80 });
 
-  test('every failed sample belongs to exactly one outage', () => {
-    fc.assert(
+  test('every failed sample belongs to exactly one outage', async () => {
+    await fc.assert(
       fc.property(marks, (picture) => {
         const failures = streaksOf(series(picture.join(''))).reduce(
           (sum, outage) => sum + outage.failures,
@@ -135,8 +135,8 @@ describe('for any series', () => {
     );
   });
 
-  test('an outage is as long as its failed samples, and has no two answers in a row', () => {
-    fc.assert(
+  test('an outage is as long as its failed samples, and has no two answers in a row', async () => {
+    await fc.assert(
       fc.property(marks, (picture) => {
         for (const { startMs, lastFailedMs, lowerMs, failures } of streaksOf(series(picture.join('')))) {
           expect(lowerMs).toBe(100 * (failures - 1));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { PacketCaptureEvent, VrrpAdvert } from '../../record/events.ts';
 import { totalSpanMs } from './span.ts';
@@ -88,8 +88,8 @@ describe('for any two masters that send regular adverts', () => {
     .map(([fromMs, lengthMs]) => ({ fromMs, toMs: Math.min(fromMs + lengthMs, END_MS - 1) }));
   const intervalMs = fc.constantFrom(100, 500, 1000, 2000);
 
-  test('the measured overlap is at most one interval too short', () => {
-    fc.assert(
+  test('the measured overlap is at most one interval too short', async () => {
+    await fc.assert(
       fc.property(reign, reign, intervalMs, (one, two, eachMs) => {
         const { dual } = timeline(
           ...CAPTURED,
@@ -103,8 +103,8 @@ describe('for any two masters that send regular adverts', () => {
     );
   });
 
-  test('the order of the events does not matter, and the overlap is not longer than the capture', () => {
-    fc.assert(
+  test('the order of the events does not matter, and the overlap is not longer than the capture', async () => {
+    await fc.assert(
       fc.property(reign, reign, intervalMs, (one, two, eachMs) => {
         const events = [
           ...CAPTURED,

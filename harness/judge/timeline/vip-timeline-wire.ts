@@ -1,6 +1,5 @@
 // Derives from captured adverts which hosts acted as VRRP master. This complements the addresses that the hosts report.
 import type { PacketCaptureEvent, VrrpAdvert } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { sortedByTime } from './streaks.ts';
 import { type Span, spansBetween } from './span.ts';
 
@@ -47,7 +46,7 @@ export function buildAdvertTimeline(
     toMs: toMs + clockUncertaintyMs,
   }));
   const senderOf = ({ host, source }: VrrpAdvert): string => host ?? source;
-  const bySender = groupBy(adverts, (advert) => `${advert.virtualRouterId} ${senderOf(advert)}`);
+  const bySender = Map.groupBy(adverts, (advert) => `${advert.virtualRouterId} ${senderOf(advert)}`);
   const senders = [...bySender.values()].flatMap((own): VrrpAdvertSender[] => {
     const last = own.at(-1);
     if (!last) return [];
@@ -103,7 +102,7 @@ function continuesMasterPeriod(previous: VrrpAdvert, next: VrrpAdvert, captured:
 
 /** Returns the periods in which several senders were master of the same virtual router, split wherever a sender starts or stops. */
 function findDualMasterPeriods(senders: readonly VrrpAdvertSender[]): DualMasterPeriod[] {
-  const routers = groupBy(senders, ({ virtualRouterId }) => virtualRouterId);
+  const routers = Map.groupBy(senders, ({ virtualRouterId }) => virtualRouterId);
   return [...routers].flatMap(([virtualRouterId, own]) => {
     const edges = own.flatMap(({ reigns }) => reigns.flatMap(({ fromMs, toMs }) => [fromMs, toMs]));
     return spansBetween(edges).flatMap(({ fromMs, toMs }) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { PowerChanged, VipAddressEvent } from '../../record/events.ts';
 import { vipHolderPeriodAt, buildVipTimeline } from './vip-timeline.ts';
@@ -73,7 +73,7 @@ describe('the VIP holder', () => {
   });
 });
 
-test('for any events, the timeline has no gaps and the moves are consistent', () => {
+test('for any events, the timeline has no gaps and the moves are consistent', async () => {
   const host = fc.constantFrom(...HOSTS);
   const atMs = fc.integer({ min: 0, max: 1000 });
   const event = fc.oneof(
@@ -83,7 +83,7 @@ test('for any events, the timeline has no gaps and the moves are consistent', ()
     fc.tuple(atMs, host, fc.boolean()).map(([at, name, on]) => power(at, name, on ? 'on' : 'off')),
     fc.tuple(atMs, host).map(([at, name]) => lost(at, name)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { minLength: 1, maxLength: 40 }), (events) => {
       const { stretches, moves, noHolderMs, dualHolderMs } = buildVipTimeline(events, HOSTS, 1000);
       stretches.slice(1).forEach(({ fromMs }, index) => expect(fromMs).toBe(stretches[index]?.toMs));

@@ -1,5 +1,5 @@
 // Connects to the API through a proxy. The tunnel is offered as a local Unix socket, so that the prober needs no proxy support.
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
@@ -66,7 +66,7 @@ async function createProxyDialer(proxy: string, server: URL): Promise<() => Prom
   const agent = options.agent as unknown as {
     connect(request: object, to: object): Promise<Duplex>;
   };
-  return () => agent.connect({}, { host, port, secureEndpoint: false });
+  return () => agent.connect(new EventEmitter(), { host, port, secureEndpoint: false });
 }
 
 async function connectThroughHttpProxy(proxy: URL, to: string): Promise<Duplex> {

@@ -3,7 +3,6 @@ import type { ApplicationManifest } from '../../config/manifests.ts';
 import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
 import { ANY_EXIT_CODE } from '../../hosts/host.ts';
 import { UsageError } from '../../util/errors.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { quotableEnd } from '../../util/quotable.ts';
 import { waitFor } from '../../util/wait.ts';
 import { firstMaster, kubectl, type LabStepContext } from '../build/context.ts';
@@ -106,7 +105,7 @@ async function tryApply(
 ): Promise<readonly string[]> {
   const errors: string[] = [];
   const texts = manifests.map((manifest) => ({ ...manifest, json: JSON.stringify(manifest.object) }));
-  for (const [isLarge, batch] of groupBy(
+  for (const [isLarge, batch] of Map.groupBy(
     texts,
     ({ json }) => Buffer.byteLength(json) > MAX_CLIENT_SIDE_BYTES,
   )) {

@@ -6,7 +6,6 @@ import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
 import { isImageArchive } from '../../domain/workloads/application.ts';
 import { asError, UsageError } from '../../util/errors.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { httpStatusOfError } from '../../util/http-status.ts';
 import { tapChunks } from '../images/archive/byte-reader.ts';
 import { decompressIfGzip } from '../images/archive/decompress.ts';
@@ -86,7 +85,7 @@ async function imageSourceFromArchive(
     tapChunks(createReadStream(name), (chunk) => hash.update(chunk)),
     name,
   );
-  for (const variants of groupBy(images, ({ names }) => names.join()).values())
+  for (const variants of Map.groupBy(images, ({ names }) => names.join()).values())
     requireLabArchitecture(
       { name, at },
       variants.map((one) => one.architecture),

@@ -6,7 +6,6 @@ import type { ManifestObjectReference } from '../../config/manifests.ts';
 import { ignoreHttpStatus, requestJson } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
 import { HoldfastError } from '../../util/errors.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { waitFor } from '../../util/wait.ts';
 import type { LabStepContext } from '../build/context.ts';
 import { type Installation, isDeclared, type LabObject, objectsOfInstallation } from './objects.ts';
@@ -53,7 +52,7 @@ export async function removeInstallation(
     for (const { uid } of own) known.add(uid);
     const left = own.filter((one) => !stays(one));
     if (left.length === 0) return { done: all.flatMap(({ uid }) => (known.has(uid) ? [] : uid)) };
-    const stages = groupBy(left, ({ kind }) => DELETION_ORDER.findIndex((kinds) => kinds.test(kind)));
+    const stages = Map.groupBy(left, ({ kind }) => DELETION_ORDER.findIndex((kinds) => kinds.test(kind)));
     for (const stage of DELETION_ORDER.keys())
       await Promise.all((stages.get(stage) ?? []).map((object) => deleteObject(context, object)));
     return { missing: left.map(({ path }) => path).join(', ') };

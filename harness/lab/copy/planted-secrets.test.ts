@@ -1,6 +1,6 @@
 // Plants passwords of any characters in a cluster's files, and looks for their pieces in the copy.
 // For a longer search: HOLDFAST_TEST_SEED=new HOLDFAST_TEST_RUNS=20 npx vitest run harness/lab/copy/planted
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { copyWithPlanting, type Place } from '../../../test/support/planted-secrets.ts';
 
@@ -89,7 +89,7 @@ const numRuns = 15 * Number(process.env.HOLDFAST_TEST_RUNS ?? 1);
 
 test.each(KNOWN_PLACES)('%s: no piece of the password in %j is copied', async (...planting) => {
   await fc.assert(
-    fc.asyncProperty(textsOf(planting), async (text) => {
+    fc.property(textsOf(planting), async (text) => {
       expect(await copyWithPlanting(planting[0], text, PIECES)).toEqual({ named: [], unnamed: [] });
     }),
     { numRuns },
@@ -100,7 +100,7 @@ test.each(OTHER_PLACES)(
   '%s: a copied piece of the password in %j is listed for review',
   async (...planting) => {
     await fc.assert(
-      fc.asyncProperty(textsOf(planting), async (text) => {
+      fc.property(textsOf(planting), async (text) => {
         expect((await copyWithPlanting(planting[0], text, PIECES)).unnamed).toEqual([]);
       }),
       { numRuns },

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { type FileKind, Redactor, secretFileKind } from './redact.ts';
@@ -108,11 +108,11 @@ test.each([
 
 test.each(['keepalived', 'haproxy', 'nginx', 'unit', 'environment', 'script'] as const)(
   '%s: a word is removed or listed, however broken the syntax around it is',
-  (kind) => {
+  async (kind) => {
     const noise = fc.string({
       unit: fc.constantFrom(...' \n"\'`\\#;&|(){}<>'.split(''), '$(', '${A', 'echo '),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(noise, noise, (before, after) => {
         const { text, unverified } = redact(kind, `${before} tulip ${after}`);
         const line = text.split('\n').findIndex((one) => one.includes('tulip')) + 1;

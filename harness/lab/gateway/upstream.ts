@@ -20,7 +20,8 @@ export interface UpstreamOptions {
 }
 
 const MAX_REDIRECTS = 10;
-const TIMEOUTS = { headersTimeout: 60_000, bodyTimeout: 120_000 };
+/** Each download gets a connection of its own, so that a slow one holds up no other. */
+const CONNECTIONS = { allowH2: false, headersTimeout: 60_000, bodyTimeout: 120_000 };
 const SYSTEM_CA_FILES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -66,7 +67,7 @@ export class Upstream {
         (thrown: unknown) => done(thrown as Error, []),
       );
     this.#direct = new undici.Agent({
-      ...TIMEOUTS,
+      ...CONNECTIONS,
       connect: { ...this.#tls, lookup, autoSelectFamily: true },
     });
   }
@@ -164,7 +165,7 @@ export class Upstream {
       });
     // Plain HTTP goes without a tunnel, because proxies commonly allow tunnels only to port 443.
     const settings = {
-      ...TIMEOUTS,
+      ...CONNECTIONS,
       uri: proxy,
       proxyTunnel: false,
       requestTls: this.#tls,

@@ -4,7 +4,6 @@ import { createReadStream } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type Docker from 'dockerode';
-import { groupBy } from '../../util/grouped.ts';
 import { HOLDFAST_LABEL_KEY } from '../providers/containers/labels.ts';
 import type { ContainerImage } from './recipes.ts';
 import { BAKE_LABEL_VALUE, execWithInput, labelInstructions, type ImageTaskOptions } from './engine.ts';
@@ -112,7 +111,9 @@ export function groupImportsByArchive(
   images: readonly ContainerImage[],
 ): readonly (readonly ArchivedImage[])[] {
   const archived = images.filter((one) => 'from' in one || 'archive' in one);
-  return [...groupBy(archived, (one) => ('from' in one ? (one.group ?? one.from) : one.archive)).values()];
+  return [
+    ...Map.groupBy(archived, (one) => ('from' in one ? (one.group ?? one.from) : one.archive)).values(),
+  ];
 }
 
 /** Like `docker save`. dockerode has a method for a single image only. */

@@ -8,7 +8,6 @@ import { endpointHostOf, hasMovingVip } from '../../domain/endpoint.ts';
 import { networkContains } from '../../domain/topology/addresses.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { quorumIfOtherwiseHealthy } from '../../model/impact.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
 export const TOPOLOGY_RULES = defineRuleSet({
@@ -161,7 +160,8 @@ export function lintEtcdMembers(hosts: readonly string[]): LintFinding[] {
   const isOneHost = (one: string): boolean =>
     !isPlaceholderValue(one) && !/^(127\.|localhost$|::1$)/.test(one);
   const [host, same] =
-    [...groupBy(hosts, (one) => one)].find(([one, { length }]) => length > tolerated && isOneHost(one)) ?? [];
+    [...Map.groupBy(hosts, (one) => one)].find(([one, { length }]) => length > tolerated && isOneHost(one)) ??
+    [];
   if (tolerated === 0 || !same) return lintEtcdMemberCount(hosts.length);
   return [
     {

@@ -3,7 +3,6 @@
 import type { Defect } from '../../domain/finding.ts';
 import type { ApiserverTestResult, TestedApiserver, ApiserverTestKind } from '../../domain/inspection.ts';
 import { valueIfRead, isBroken } from '../../domain/snapshot.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize, formatNameList } from '../../util/text.ts';
 import { mistakeRule, noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 import {
@@ -116,7 +115,7 @@ function failedTestDefects(
 ): { readonly defects: readonly Defect[]; readonly explained: readonly FlagDifference[] } {
   const explained: FlagDifference[] = [];
   const defects = inspected.apiservers.flatMap((server) =>
-    [...groupBy(failedTestsOf(inspected, server), ({ kind }) => kind)].flatMap(
+    [...Map.groupBy(failedTestsOf(inspected, server), ({ kind }) => kind)].flatMap(
       ([kind, failures]): Defect[] => {
         const { host } = server;
         const { id, what, consequence, remedy, flags } = FAILED_TEST_TEXTS[kind];
@@ -201,7 +200,7 @@ function failsEverywhereDefects({ apiservers }: InspectedCluster): Defect[] {
     ({ kind }, index) =>
       !kind.endsWith('certificate') && asked.every(({ answers }) => isTestFailed(answers[index])),
   );
-  return [...groupBy(failures, ({ kind }) => kind)].map(([kind, same]) => ({
+  return [...Map.groupBy(failures, ({ kind }) => kind)].map(([kind, same]) => ({
     id: 'fails-everywhere',
     severity: kind === 'secret' || kind === 'token' ? 'mistake' : 'note',
     where: FAILED_TEST_TEXTS[kind].subject,

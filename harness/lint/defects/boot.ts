@@ -1,7 +1,6 @@
 // Finds reasons why a host would not come back from a reboot in its present state.
 import type { Defect } from '../../domain/finding.ts';
 import type { HostFact, ProgramFacts } from '../../domain/inspection.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 import { BOOT_DEFECT_BY_FACT_KIND } from './boot-facts.ts';
 import { hostFactsOfKind, type InspectedCluster, inspectedClusterOf } from './inspected.ts';
@@ -84,7 +83,7 @@ const RELOADED_FILE_FLAGS =
 
 function bootDefects(inspected: InspectedCluster): readonly Defect[] {
   const { hosts, nodes } = inspected;
-  const persistedSettings = [...groupBy(hostFactsOfKind(inspected, 'kept'), ([, name = '']) => name)];
+  const persistedSettings = [...Map.groupBy(hostFactsOfKind(inspected, 'kept'), ([, name = '']) => name)];
   return hosts.flatMap(({ host, facts, programs }) => {
     const refusesSwap = facts.some(([kind]) => kind === 'refuses-swap');
     const isNode = hosts.length > 2 && nodes.some(({ name }) => name === host);

@@ -3,7 +3,6 @@ import { CONTROL_PLANE_PROGRAMS } from '../../domain/control-plane-pods.ts';
 import { atLocations, type Defect } from '../../domain/finding.ts';
 import type { ProgramFacts } from '../../domain/inspection.ts';
 import { minorVersionOf } from '../../domain/versions.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatNameList } from '../../util/text.ts';
 import type { InspectedCluster } from './inspected.ts';
 
@@ -64,7 +63,7 @@ const FLAG_NOT_SET_TEXT = 'not set';
 
 export function findFlagDifferences(inspected: InspectedCluster): readonly FlagDifference[] {
   const compared = inspected.programs.filter(({ name }) => name !== 'kubelet');
-  return [...groupBy(compared, ({ name }) => name)].flatMap(([program, same]) => {
+  return [...Map.groupBy(compared, ({ name }) => name)].flatMap(([program, same]) => {
     const flags = [...new Set(same.flatMap((one) => Object.keys(one.flags)))].filter(
       (flag) => !HOST_SPECIFIC_FLAGS.test(flag),
     );
@@ -123,7 +122,7 @@ function describeSigningCa(signedBy: readonly string[] | undefined): string {
 
 /** Returns a text such as "--service-account-key-file: fingerprint 0a1b… on cp-a and cp-c; not set on cp-b". */
 export function describeValuesByHost({ flag, values }: FlagDifference): string {
-  const groups = [...groupBy([...values], ([, value]) => value)];
+  const groups = [...Map.groupBy([...values], ([, value]) => value)];
   return `${formatFlagName(flag)}: ${groups.map(([value, hosts]) => `${value} on ${formatNameList(hosts.map(([host]) => host))}`).join('; ')}`;
 }
 
@@ -149,7 +148,7 @@ export function differenceDefects(
   differences: readonly FlagDifference[],
 ): readonly Defect[] {
   // Several flags may refer to the same file, which should be reported only once.
-  const alike = groupBy(
+  const alike = Map.groupBy(
     differences.map((one) => flagDifferenceDefect(inspected, one)),
     ({ what }) => what,
   );
@@ -162,7 +161,7 @@ export function differenceDefects(
 function flagDifferenceDefect(inspected: InspectedCluster, difference: FlagDifference): Defect {
   const { program, flag, values } = difference;
   const { holder = '' } = inspected;
-  const groups = [...groupBy([...values.keys()], (host) => values.get(host)).values()];
+  const groups = [...Map.groupBy([...values.keys()], (host) => values.get(host)).values()];
   const [usual = [], ...rest] = groups.toSorted(
     (one, other) =>
       other.length - one.length || Number(other.includes(holder)) - Number(one.includes(holder)),

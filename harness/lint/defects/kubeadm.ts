@@ -1,7 +1,6 @@
 // Finds flags that were added to static pod manifests by hand, and that kubeadm would drop when it rewrites the manifests.
 import { atLocations, type Defect } from '../../domain/finding.ts';
 import { type LostFlag, describeLostFlag, HOST_ADDRESS_FLAGS } from '../../domain/kubeadm-flags.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatNameList } from '../../util/text.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 import { flagMismatchEffect } from './differences.ts';
@@ -34,7 +33,7 @@ const LOST_FLAG_EFFECTS: Readonly<Record<string, string>> = {
 };
 
 function lostFlagDefects(lostFlags: readonly LostFlag[]): readonly Defect[] {
-  return [...groupBy(lostFlags, ({ program }) => program)].map(([program, lost]) => {
+  return [...Map.groupBy(lostFlags, ({ program }) => program)].map(([program, lost]) => {
     const harmOf = ({ flag }: LostFlag): string | undefined =>
       LOST_FLAG_EFFECTS[flag] ?? flagMismatchEffect(flag);
     const harmful = lost.filter(harmOf);

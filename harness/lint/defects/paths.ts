@@ -1,7 +1,6 @@
 // Finds blocked network paths between hosts that the cluster needs only after a failure.
 import type { Defect } from '../../domain/finding.ts';
 import type { NetworkPath } from '../../domain/inspection.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatNameList } from '../../util/text.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 import { type InspectedCluster, inspectedClusterOf } from './inspected.ts';
@@ -62,7 +61,7 @@ function hasPassedControl({ paths }: InspectedCluster, path: NetworkPath): boole
 function blockedPathDefects(inspected: InspectedCluster, closed: readonly NetworkPath[]): readonly Defect[] {
   const keyOf = ({ kind, from, to }: NetworkPath): string =>
     `${kind} ${kind === 'etcd-peer' ? [from, to].sort().join() : to}`;
-  return [...groupBy(closed, keyOf).values()].flatMap((same) => {
+  return [...Map.groupBy(closed, keyOf).values()].flatMap((same) => {
     const [path] = same;
     return path
       ? {

@@ -1,6 +1,5 @@
 // Finds what runs on only one node or in only one zone.
 import type { Defect } from '../../domain/finding.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatNameList } from '../../util/text.ts';
 import { defineRuleSet, weaknessRule } from '../rule.ts';
 import { type InspectedCluster, inspectedClusterOf } from './inspected.ts';
@@ -43,7 +42,7 @@ function singleNodeWorkloadDefects({ tied, apiservers }: InspectedCluster): Defe
 }
 
 function criticalZoneDefects({ nodes, quorumUnder, apiservers, dnsNodes }: InspectedCluster): Defect[] {
-  const labelled = groupBy(
+  const labelled = Map.groupBy(
     nodes.filter(({ zone }) => zone),
     ({ zone = '' }) => zone,
   );

@@ -2,7 +2,6 @@
 import ipaddr from 'ipaddr.js';
 import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import { effectivePriority, isIpv6, type VrrpInstance } from '../../domain/vrrp.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { fatalRule, mistakeRule, noteRule, defineRuleSet } from '../rule.ts';
 import { createVrrpLocator } from './places.ts';
 
@@ -66,11 +65,11 @@ const SPLIT_BRAIN_INCIDENT_URLS = ['https://github.com/openshift/machine-config-
  * different name on each host, so interface names are compared only if a host uses the ID on several interfaces.
  */
 export function groupByVirtualRouter(instances: VrrpPeers): readonly VrrpPeers[] {
-  const routers = groupBy(instances, (one) => `${isIpv6(one) ? 6 : 4} ${one.virtualRouterId}`);
+  const routers = Map.groupBy(instances, (one) => `${isIpv6(one) ? 6 : 4} ${one.virtualRouterId}`);
   return [...routers.values()].flatMap((peers) => {
-    const hosts = [...groupBy(peers, ({ host }) => host).values()];
+    const hosts = [...Map.groupBy(peers, ({ host }) => host).values()];
     const isSplit = hosts.some((own) => new Set(own.map((one) => one.interface)).size > 1);
-    return isSplit ? [...groupBy(peers, (one) => one.interface).values()] : [peers];
+    return isSplit ? [...Map.groupBy(peers, (one) => one.interface).values()] : [peers];
   });
 }
 
@@ -94,7 +93,7 @@ export function lintVrrpPeers(
     lintAdvertCompatibility(peers, report, names);
     lintUnicast(peers, report, names);
   }
-  for (const [addresses, peers] of groupBy(instances, virtualAddressesText)) {
+  for (const [addresses, peers] of Map.groupBy(instances, virtualAddressesText)) {
     const ids = [...new Set(peers.map(({ virtualRouterId }) => virtualRouterId))];
     if (ids.length < 2 || addresses === '') continue;
     report(peers, {
@@ -115,7 +114,7 @@ function lintDuplicateRouterIds(
   report: ReportPeerFinding,
   names: VrrpSettingNames,
 ): boolean {
-  const hosts = [...groupBy(peers, (peer) => peer.host)].filter(([, own]) => own.length > 1);
+  const hosts = [...Map.groupBy(peers, (peer) => peer.host)].filter(([, own]) => own.length > 1);
   for (const [host, own] of hosts) {
     report(own, {
       id: 'router-id-twice',
@@ -130,7 +129,7 @@ function lintDuplicateRouterIds(
 
 /** Checks the settings that decide which host holds the VIP. Both findings are only notes, because the hosts agree after one advert. */
 function lintElectionTies(peers: VrrpPeers, report: ReportPeerFinding): void {
-  for (const [priority, equal] of groupBy(peers, effectivePriority)) {
+  for (const [priority, equal] of Map.groupBy(peers, effectivePriority)) {
     if (distinctHostsOf(equal).length < 2) continue;
     report(equal, {
       id: 'equal-priorities',

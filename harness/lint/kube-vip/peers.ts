@@ -4,7 +4,6 @@ import { isGoTrue, vipFromSettings } from '../../config/kube-vip/settings.ts';
 import { isPlaceholderValue } from '../../config/placeholders.ts';
 import { atLocations, type FindingLocation, type LintFinding } from '../../domain/finding.ts';
 import { KUBE_VIP_LEASE_NAME, type KubeVipManifest } from '../../domain/kube-vip.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { fatalRule, defineRuleSet } from '../rule.ts';
 import { isKubeVipModeKnown } from './start.ts';
 
@@ -35,7 +34,7 @@ function lintKubeVipPeers(manifests: readonly KubeVipManifest[]): readonly LintF
     peers
       .flatMap(({ settings }) => settings[name] ?? otherwise ?? [])
       .filter((one) => !isPlaceholderValue(one));
-  const groups = [...groupBy(electing, ({ settings }) => vipFromSettings(settings) ?? '')].filter(
+  const groups = [...Map.groupBy(electing, ({ settings }) => vipFromSettings(settings) ?? '')].filter(
     ([vip]) => !isPlaceholderValue(vip),
   );
   const findings = groups.flatMap(([vip, peers]) => {

@@ -4,7 +4,6 @@ import { type SnapshotWithDesign, valueIfRead } from '../../domain/snapshot.ts';
 import { isTemplatedKind, mapPods } from '../../domain/workloads/pods.ts';
 import type { PodExposure } from '../../model/pods/exposure.ts';
 import { type AffectedWorkload, affectedWorkloads } from '../../model/pods/workloads.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatNameList } from '../../util/text.ts';
 import { WORKLOAD_ON_ONE_NODE_ID } from '../cluster/applications.ts';
 import { acceptable, acceptedReason, ADMISSION_NOT_CHECKED_ID, type RemovalObstacle } from './obstacle.ts';
@@ -60,7 +59,7 @@ export function describeUncheckedAdmission(exposure: PodExposure): readonly stri
           admission.outcome === 'unchecked' ? { name, because: admission.because } : [],
         ),
     );
-  return [...groupBy(unchecked, ({ because }) => because)].map(
+  return [...Map.groupBy(unchecked, ({ because }) => because)].map(
     ([because, same]) =>
       `whether the API admits new pods of ${formatNameList(same.map(({ name }) => name))}: ${because}`,
   );

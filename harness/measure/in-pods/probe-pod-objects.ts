@@ -86,4 +86,4 @@ export function probeDaemonSet({ image, nodes, ownerUid }: DaemonSetOptions): V1
 }
 
 /** The image name includes the Docker Hub registry, because CRI-O may refuse names without a registry. */
-export const PROBE_IMAGE = 'docker.io/library/node:22-alpine';
+export const PROBE_IMAGE = 'docker.io/library/node:26-alpine';

@@ -1,5 +1,5 @@
 // Detection of steps of the wall clock.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { wallClockStepMs } from './noise.ts';
 
@@ -8,8 +8,8 @@ const reading = fc.record({
   monotonicMs: fc.double({ min: 0, max: 1e9, noNaN: true }),
 });
 
-it('steps larger than the resolution of the clock are detected in both directions', () => {
-  fc.assert(
+it('steps larger than the resolution of the clock are detected in both directions', async () => {
+  await fc.assert(
     fc.property(
       reading,
       fc.double({ min: 0, max: 100_000, noNaN: true }),
@@ -25,8 +25,8 @@ it('steps larger than the resolution of the clock are detected in both direction
   );
 });
 
-it('rounding to milliseconds is never reported as a step', () => {
-  fc.assert(
+it('rounding to milliseconds is never reported as a step', async () => {
+  await fc.assert(
     fc.property(
       fc.double({ min: 0, max: 1e6, noNaN: true }),
       fc.double({ min: 0, max: 1e5, noNaN: true }),

@@ -1,7 +1,7 @@
 // Measures the prober's own noise, such as late timers and event loop stalls, per time window. The noise shows how far the samples can be
 // trusted.
 import { readFileSync } from 'node:fs';
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
+import { type ELDHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import type { ProberLine } from '../probes/protocol.ts';
 
 /** The event loop is checked less often at a slow pace, because each check wakes the process, which costs CPU time. */
@@ -11,7 +11,7 @@ const MAX_RESOLUTION_MS = 50;
 
 export class NoiseMeter {
   readonly #resolutionMs: number;
-  readonly #eventLoopDelay: IntervalHistogram;
+  readonly #eventLoopDelay: ELDHistogram;
   #last = readCounters();
   #latenessMs: number[] = [];
   #lost = 0;

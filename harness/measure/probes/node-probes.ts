@@ -6,7 +6,6 @@ import type { FailureKind, ProbeDefinition, Sample } from '../../record/events.t
 import type { RunTimestamp } from '../../util/clock.ts';
 import { asError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
 import {
   startStreamMonitor,
@@ -70,7 +69,7 @@ export async function startNodeProbes(
     journal.append({ type: 'note', atMs: clock.now(), text });
     return false;
   });
-  const streams = [...groupBy(working, ({ from = '' }) => from)].map(([name, own]) =>
+  const streams = [...Map.groupBy(working, ({ from = '' }) => from)].map(([name, own]) =>
     curlProbeStream(testbed.host(name), own, options),
   );
   return startStreamMonitor('first samples of the API from workers', options, streams);

@@ -8,7 +8,6 @@ import {
   type WorkloadFacts,
 } from '../../domain/workloads/pods.ts';
 import { ZONE_LABEL } from '../../domain/zones.ts';
-import { groupBy } from '../../util/grouped.ts';
 
 /** kube-controller-manager's defaults for --unhealthy-zone-threshold, --large-cluster-size-threshold and the two eviction rates. */
 const UNHEALTHY_ZONE_THRESHOLD = 0.55;
@@ -26,7 +25,7 @@ export function evictionDelays(
   nodes: readonly PodNode[],
   lost: ReadonlySet<string>,
 ): ReadonlyMap<string, number> {
-  const zones = groupBy(
+  const zones = Map.groupBy(
     nodes,
     ({ labels }) => `${labels['topology.kubernetes.io/region'] ?? ''} ${labels[ZONE_LABEL] ?? ''}`,
   );

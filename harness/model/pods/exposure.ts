@@ -9,7 +9,6 @@ import {
   type WorkloadFacts,
 } from '../../domain/workloads/pods.ts';
 import { matchesSelector } from '../../domain/workloads/selectors.ts';
-import { groupBy } from '../../util/grouped.ts';
 
 export interface NodeLoss {
   /** The nodes that fail because of the fault. */
@@ -49,8 +48,8 @@ export class PodExposure {
 
   constructor(pods: ClusterPods, nodes: NodeLoss) {
     [this.pods, this.nodes] = [pods, nodes];
-    const byNamespace = groupBy(pods.workloads, ({ name }) => namespaceOf(name));
-    this.budgets = [...groupBy(valueIfRead(pods.budgets) ?? [], ({ namespace }) => namespace)].flatMap(
+    const byNamespace = Map.groupBy(pods.workloads, ({ name }) => namespaceOf(name));
+    this.budgets = [...Map.groupBy(valueIfRead(pods.budgets) ?? [], ({ namespace }) => namespace)].flatMap(
       ([namespace, budgets]) => this.#exposedAmong(budgets, byNamespace.get(namespace) ?? []),
     );
     for (const budget of this.budgets)

@@ -13,7 +13,6 @@ import {
 } from '../../domain/workloads/pods.ts';
 import { matchesSelector } from '../../domain/workloads/selectors.ts';
 import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { POD_START_MS } from '../timers.ts';
 import {
   SchedulerState,
@@ -131,7 +130,7 @@ class ReschedulingSimulation {
         });
       }
     const all = [...nodes.values()];
-    const byLoss = groupBy(all, ({ name }) => lost.has(name));
+    const byLoss = Map.groupBy(all, ({ name }) => lost.has(name));
     this.#scheduler = new SchedulerState(all, relations, residents, byLoss.get(false) ?? []);
     this.#lostNodesScheduler = new SchedulerState(all, relations, [], byLoss.get(true) ?? []);
     for (const webhook of valueIfRead(pods.webhooks) ?? []) this.#recordDisplacedBackends(webhook);
@@ -151,7 +150,9 @@ class ReschedulingSimulation {
 
   play(): ReadonlyMap<PodFacts, PodReplacement> {
     const ordered = this.#variant.isReversed ? this.#displaced.toReversed() : this.#displaced;
-    const waves = [...groupBy(ordered, ({ evictedMs }) => evictedMs)].sort(([one], [other]) => one - other);
+    const waves = [...Map.groupBy(ordered, ({ evictedMs }) => evictedMs)].sort(
+      ([one], [other]) => one - other,
+    );
     let waiting: readonly DisplacedPod[] = [];
     for (const [atMs, wave] of waves) {
       for (const { resident } of wave) resident.isEnding = atMs < Infinity;
@@ -293,7 +294,7 @@ class ReschedulingSimulation {
       Infinity,
     );
     const able = waiting.filter(({ spec }) => spec.preempts && spec.priority > lowest);
-    for (const [priority, same] of groupBy(able, ({ spec }) => spec.priority)) {
+    for (const [priority, same] of Map.groupBy(able, ({ spec }) => spec.priority)) {
       const emptied = this.#scheduler.from(priority);
       for (const one of same) {
         const isBlocked = typeof this.#scheduler.nodesFor(one) === 'string';

@@ -1,6 +1,5 @@
 // Finds the Services that the loss of nodes leaves without an endpoint, or without an external address.
 import { namespaceOf, type ServiceFacts } from '../../domain/workloads/pods.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { groupNameOf, type OwnedPodFacts, type PodExposure } from './exposure.ts';
 
 export interface EmptiedService {
@@ -45,7 +44,7 @@ export function servicesWithoutEndpoints(
   });
   const memberKey = ({ name, pods }: EmptiedService): string =>
     [name, ...pods.map(({ workload }) => workload.name)].map(groupNameOf).join(' ');
-  const served = groupBy(
+  const served = Map.groupBy(
     states.filter(({ isLeft, pods }) => isLeft && pods.length === 1),
     memberKey,
   );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   rangeBetween,
@@ -19,11 +19,11 @@ function expectWithin({ fromMs, toMs }: VisibleTimeRange): void {
 }
 
 describe('a view', () => {
-  test('stays within the chart when zoomed and moved', () => {
+  test('stays within the chart when zoomed and moved', async () => {
     const steps = fc.array(
       fc.tuple(fc.constantFrom('zoom', 'move'), fc.double({ min: -4, max: 4, noNaN: true })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, moments, (all, aroundMs) => {
         let view = whole;
         for (const [what, by] of all) {
@@ -34,8 +34,8 @@ describe('a view', () => {
     );
   });
 
-  test('between two times contains both, in either order', () => {
-    fc.assert(
+  test('between two times contains both, in either order', async () => {
+    await fc.assert(
       fc.property(moments, moments, (one, other) => {
         const view = rangeBetween(one, other, whole);
         expectWithin(view);

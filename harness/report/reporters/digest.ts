@@ -11,7 +11,7 @@ import {
   type WritesResult,
 } from '../../judge/result/result.ts';
 import { partialFailureShare } from '../../judge/timeline/outages.ts';
-import { groupBy, sumByKey } from '../../util/grouped.ts';
+import { sumByKey } from '../../util/grouped.ts';
 import { pluralize, formatRoundedTime } from '../../util/text.ts';
 import { describeOutageWithLimit } from './outage-text.ts';
 
@@ -49,7 +49,7 @@ export function faultSummary({ faults, budget, vip }: ScenarioResult): string {
 export function clientLossLines({ impact = [] }: ScenarioResult): string[] {
   const isOwn = ({ capability }: ClientImpact): number => Number(capability === 'own');
   const all = impact.flatMap(({ clients }) => clients).toSorted((one, other) => isOwn(other) - isOwn(one));
-  const lines = [...groupBy(all, ({ client }) => client)].flatMap(([client, same]) => {
+  const lines = [...Map.groupBy(all, ({ client }) => client)].flatMap(([client, same]) => {
     const worst = worstImpact(same);
     return worst?.outage ? describeOutageWithLimit(client, costOf(worst)) : [];
   });

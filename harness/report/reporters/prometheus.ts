@@ -2,7 +2,6 @@
 import { scenarioDisplayName, type ScenarioResult } from '../../judge/result/result.ts';
 import { longestOutageOf } from '../../judge/timeline/streaks.ts';
 import { VERDICTS } from '../../judge/result/verdict.ts';
-import { groupBy } from '../../util/grouped.ts';
 import type { RunReport } from '../report.ts';
 import { measureVipTakeover } from './digest.ts';
 
@@ -74,7 +73,7 @@ function msToSeconds(ms: number | undefined): number | undefined {
 }
 
 function longestOutageSamples(result: ScenarioResult): MetricSample[] {
-  return [...groupBy(result.outages, ({ probe }) => probe)].flatMap(([probe, own]): MetricSample[] => {
+  return [...Map.groupBy(result.outages, ({ probe }) => probe)].flatMap(([probe, own]): MetricSample[] => {
     const longest = longestOutageOf(own);
     return [
       [{ probe, bound: 'lower' }, msToSeconds(longest?.lowerMs)],

@@ -13,7 +13,6 @@ import {
 } from '../../judge/verdict/violations/violations.ts';
 import { findClusterChanges } from '../../record/cluster-changes.ts';
 import type { LogLine, PodStateEvent, ScenarioRecord } from '../../record/events.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 import type { UnexplainedFailureSummary, TimelineEntry } from '../report.ts';
 import { describeClusterChange } from './cluster-change-text.ts';
@@ -113,7 +112,7 @@ function podStateChangeEntries({ events }: ScenarioRecord): readonly TimelineEnt
     const isNews = is !== was && (is === 'Ready' || was === 'Ready' || is === 'deleted');
     return isNews && pod.owner !== undefined ? { ...pod, is } : [];
   });
-  const alike = groupBy(changes, ({ owner, node, is, atMs }) =>
+  const alike = Map.groupBy(changes, ({ owner, node, is, atMs }) =>
     [owner, node, is, Math.floor(atMs / 10_000)].join(),
   );
   return [...alike.values()].flatMap(([first, ...others]) =>

@@ -12,7 +12,6 @@ import {
   isAboutApplication,
   representativeViolation,
 } from '../../judge/verdict/violations/violations.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { describeOutageWithLimit } from './outage-text.ts';
 
@@ -39,7 +38,7 @@ export function deduplicateViolations(violations: readonly ViolationWithScenario
       one.causes,
       isAccepted(one),
     ].join();
-  return [...groupBy(violations, keyOf).values()].flatMap((same) =>
+  return [...Map.groupBy(violations, keyOf).values()].flatMap((same) =>
     same.slice(0, 1).map(({ scenario, ...gravest }) => {
       const own = same.filter((one) => one.scenario === scenario);
       return { ...(representativeViolation(own, scenario) ?? gravest), scenario };
@@ -84,7 +83,7 @@ export function violationLines(violations: readonly ViolationWithScenario[]): st
   const all = deduplicateViolations(violations);
   const hasCause = all.some(({ causes }) => causes);
   return [
-    ...groupBy(all, (one) => (one.causes ? [one.causes, isAccepted(one)].join() : one)).values(),
+    ...Map.groupBy(all, (one) => (one.causes ? [one.causes, isAccepted(one)].join() : one)).values(),
   ].flatMap((same) => {
     const [first] = same;
     if (!first) return [];

@@ -1,5 +1,4 @@
 // Compares the user's files of two runs by their digests.
-import { groupBy } from '../../util/grouped.ts';
 import type { TrendRun } from './measures.ts';
 
 export interface ChangedFiles {
@@ -49,7 +48,7 @@ export function nameOfCopies([first = '', ...others]: readonly string[]): string
 
 /** Returns a text such as "cp-1/a.conf and 2 more copies, b.sh (added)", which is empty if no file has changed. */
 export function summariseChangedFiles(files: ChangedFiles): string {
-  const copies = groupBy(changedPaths(files), (path) => path.split('/').at(-1));
+  const copies = Map.groupBy(changedPaths(files), (path) => path.split('/').at(-1));
   return listFirst([...copies.values()].map(nameOfCopies), MAX_SUMMARISED_FILES);
 }
 

@@ -1,6 +1,5 @@
 // Draws the verdict of each scenario in each run. A pass is a low bar, an unclear result a middle one and a failure a tall one.
 import { byWorstVerdict } from '../../judge/result/verdict.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 import { html, type Html } from '../reporters/html/markup.ts';
 import { dateAxisHtml } from './line-chart.ts';
@@ -66,7 +65,7 @@ function gridRows(
   { regressions, flaky }: Trend,
   times: readonly TimeSeriesComparison[],
 ): GridRow[] {
-  const byRun = runs.map(({ scenarios }) => groupBy(scenarios, ({ name }) => name));
+  const byRun = runs.map(({ scenarios }) => Map.groupBy(scenarios, ({ name }) => name));
   const names = new Set(byRun.toReversed().flatMap((scenarios) => [...scenarios.keys()]));
   const rows = [...names].map((name): GridRow => {
     const regression = regressions.find(({ scenario }) => scenario === name);

@@ -1,6 +1,5 @@
 // Renders index.html: the regressions, a grid of scenarios by runs, a chart of each outage, and a filterable list of all runs.
 import { countsTowardsVerdict, type RunResultFile } from '../../judge/result/result.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { capitalize, formatIsoToMinute, pluralize } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';
 import { html, type Html, pageHtml } from '../reporters/html/markup.ts';
@@ -199,7 +198,7 @@ function outageCharts(history: History): Html[] {
     ({ measure, points }) =>
       MAIN_MEASURES.includes(measure) && points.length > 1 && points.some(({ ms }) => ms > 0),
   );
-  return [...groupBy(measured, ({ scenario, measure }) => [scenario, measure].join()).values()]
+  return [...Map.groupBy(measured, ({ scenario, measure }) => [scenario, measure].join()).values()]
     .flatMap((same) =>
       same.some((one) => drawn.includes(one))
         ? []

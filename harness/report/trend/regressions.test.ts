@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
 import { reportOf, reportOfText } from '../../../test/fixtures/runs/record-of.ts';
@@ -130,9 +130,9 @@ test('accepting again ignores noise, and records a clear improvement', () => {
   expect(gate(nights(28), after(3))).toBe('X');
 });
 
-test('deleting all but the decisive runs changes no later comparison', () => {
+test('deleting all but the decisive runs changes no later comparison', async () => {
   const outages = fc.array(fc.integer({ min: 0, max: 12 }), { maxLength: 30, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(outages, outages, (before, after) => {
       const [old, later] = [nights(...before), nights(...after)];
       const decisive = compareRunHistory(old)

@@ -1,5 +1,4 @@
 // Turns the runs of one cluster into series of values that can be compared from run to run.
-import { groupBy } from '../../util/grouped.ts';
 import {
   RANDOM_FAULTS_SCENARIO,
   type TrendMeasure,
@@ -56,7 +55,7 @@ export function buildTimeSeries(
   runs: readonly TrendRun[],
 ): { subject: TrendSeriesId; times: readonly TrendTimePoint[] }[] {
   const all = runs.flatMap((night) => [...promisedTimePoints(night), ...measuredTimePoints(night)]);
-  const series = groupBy(all, ({ subject }) => `${subject.group}\n${subject.name}`);
+  const series = Map.groupBy(all, ({ subject }) => `${subject.group}\n${subject.name}`);
   return [...series.values()].flatMap((times) =>
     times.slice(0, 1).map(({ subject }) => ({ subject, times })),
   );
@@ -70,7 +69,7 @@ export function buildOutcomeSeries(
   runs: readonly TrendRun[],
 ): ReadonlyMap<string, readonly TrendOutcomePoint[]> {
   const all = runs.flatMap((night) =>
-    [...groupBy(passedOrFailedScenarios(night), ({ name }) => name)].map(([scenario, repeats]) => ({
+    [...Map.groupBy(passedOrFailedScenarios(night), ({ name }) => name)].map(([scenario, repeats]) => ({
       scenario,
       night,
       failedChecks: [...new Set(repeats.flatMap(failedChecksOf))].sort(),
@@ -79,7 +78,7 @@ export function buildOutcomeSeries(
         : [...new Set(repeats.flatMap(({ violations = [] }) => violations))].sort(),
     })),
   );
-  return groupBy(all, ({ scenario }) => scenario);
+  return Map.groupBy(all, ({ scenario }) => scenario);
 }
 
 /** Returns the failed checks of a scenario. If a failed scenario names no check, a placeholder makes it differ from a pass. */
@@ -101,7 +100,10 @@ function promisedTimePoints(night: TrendRun): (TrendTimePoint & { subject: Trend
 
 function measuredTimePoints(night: TrendRun): (TrendTimePoint & { subject: TrendSeriesId })[] {
   const repeatable = passedOrFailedScenarios(night).filter(({ name }) => name !== RANDOM_FAULTS_SCENARIO);
-  const groups = groupBy(repeatable, ({ name, predicted = 'outage' }) => `${name} (${predicted} predicted)`);
+  const groups = Map.groupBy(
+    repeatable,
+    ({ name, predicted = 'outage' }) => `${name} (${predicted} predicted)`,
+  );
   return [...groups].flatMap(([group, repeats]) => {
     const scenario = repeats[0]?.name ?? '';
     const kinds = repeats.flatMap(({ failures = [] }) => failures.map(({ api }) => api?.kind));

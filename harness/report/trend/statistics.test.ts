@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { median, medianConfidenceInterval, rankSumPValue } from './statistics.ts';
 
@@ -56,8 +56,8 @@ describe('the rank-sum test', () => {
     expect(rankSumPValue([1, 2, 4], [3, 5, 6])).toBeCloseTo(2 / 20, 12);
   });
 
-  test('returns a probability above 0 and up to 1, and 1 for equal values', () => {
-    fc.assert(
+  test('returns a probability above 0 and up to 1, and 1 for equal values', async () => {
+    await fc.assert(
       fc.property(values, values, (past, fresh) => {
         const p = rankSumPValue(past, fresh);
         expect(p).toBeLessThanOrEqual(1 + 1e-9);
@@ -68,8 +68,8 @@ describe('the rank-sum test', () => {
     expect(rankSumPValue([], [1])).toBe(1);
   });
 
-  test('returns a lower probability for larger new values', () => {
-    fc.assert(
+  test('returns a lower probability for larger new values', async () => {
+    await fc.assert(
       fc.property(values, values, (past, fresh) => {
         const grown = fresh.map((value) => value + 10_000);
         expect(rankSumPValue(past, grown)).toBeLessThanOrEqual(rankSumPValue(past, fresh) + 1e-12);

@@ -1,5 +1,4 @@
 // Summarises a comparison of runs for `holdfast trend --gate` and for reports: what is worse, and what was not compared.
-import { groupBy } from '../../util/grouped.ts';
 import { formatRoundedTime } from '../../util/text.ts';
 import { describeWeakerPromise } from './design.ts';
 import { type ChangedFiles, compareFiles } from './file-changes.ts';
@@ -76,7 +75,7 @@ export function summariseComparison(
     .toSorted((one, other) => other.last.ms / other.limitMs - one.last.ms / one.limitMs);
   const slower = new Map(
     [
-      ...groupBy(
+      ...Map.groupBy(
         longer.filter(({ measure }) => measure !== undefined),
         ({ scenario }) => scenario,
       ),

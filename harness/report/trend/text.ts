@@ -1,5 +1,4 @@
 // Renders the trend as report blocks and as terminal output.
-import { groupBy } from '../../util/grouped.ts';
 import { capitalize, pluralize, formatRoundedTime } from '../../util/text.ts';
 import {
   type ReportBlock,
@@ -92,7 +91,7 @@ function flakyScenarioTable(flaky: readonly FlakyScenario[]): ReportBlock {
     ['scenario', 'verdicts', 'retries'],
     flaky.map(({ scenario, verdicts, retries }) => [
       scenario,
-      [...groupBy(verdicts, (verdict) => verdict)]
+      [...Map.groupBy(verdicts, (verdict) => verdict)]
         .map(([verdict, { length }]) => `${length} ${verdict}`)
         .join(', '),
       String(retries),

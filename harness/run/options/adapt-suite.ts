@@ -7,7 +7,6 @@ import { loadScenario } from '../../scenario/files.ts';
 import { resolveTargets } from '../../scenario/targets.ts';
 import { EnvironmentError } from '../../util/errors.ts';
 import { filterAsync } from '../../util/filter-async.ts';
-import { groupBy } from '../../util/grouped.ts';
 import { pluralize } from '../../util/text.ts';
 
 export interface AdaptedScenarios {
@@ -47,7 +46,7 @@ export async function adaptScenariosToDesign(
     return found ? (found.substitute ?? []) : name;
   });
   const scenarios = [...new Set(chosen)];
-  const reasons = [...groupBy(unfit, ({ why }) => why)].flatMap(([why, group]) => [
+  const reasons = [...Map.groupBy(unfit, ({ why }) => why)].flatMap(([why, group]) => [
     `  ${why}:`,
     ...group.map(
       ({ name, substitute }) => `    ${name} is ${substitute ? `replaced by ${substitute}` : 'left out'}`,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { EVERY_SCENARIO, SUITES } from '../../../scenarios/suites.ts';
 import { UsageError } from '../../util/errors.ts';
@@ -17,8 +17,8 @@ const selection = fc
   );
 
 describe('shards', () => {
-  test('contain each scenario once, in the order of the selection, and none is empty', () => {
-    fc.assert(
+  test('contain each scenario once, in the order of the selection, and none is empty', async () => {
+    await fc.assert(
       fc.property(selection, ({ scenarios, total }) => {
         const shards = allShards(scenarios, total);
         expect(shards.flat().toSorted()).toEqual(scenarios.toSorted());
@@ -30,8 +30,8 @@ describe('shards', () => {
     );
   });
 
-  test('differ by at most the longest scenario', () => {
-    fc.assert(
+  test('differ by at most the longest scenario', async () => {
+    await fc.assert(
       fc.property(selection, ({ scenarios, total }) => {
         const seconds = allShards(scenarios, total).map(secondsOfAll);
         const longest = Math.max(...scenarios.map(estimatedScenarioSeconds));

@@ -1,5 +1,5 @@
 // The guard on clusters that are not as designed.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseTopology } from '../../config/read-topology.ts';
 import type { FaultParams } from '../../faults/fault.ts';
@@ -159,12 +159,12 @@ describe("etcd's quorum", () => {
     expect(answer(POWER_OFF, snapshot, { losesQuorum: true, policy: { allowQuorumLoss: true } })).toBe('');
   });
 
-  it('is risked exactly if the healthy voters without the target are no majority', () => {
+  it('is risked exactly if the healthy voters without the target are no majority', async () => {
     const state = fc.record({
       isVoter: fc.boolean(),
       health: fc.constantFrom<Health>('healthy', DOWN, UNREAD),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(state, { maxLength: 6 }), (states) => {
         const others = states.map((one, index) => ({ ...unlisted(`m${index}`, 'healthy'), ...one }));
         const voters = others.filter(({ isVoter }) => isVoter);

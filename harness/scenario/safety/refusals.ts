@@ -1,5 +1,4 @@
 // The safety rules, which refuse faults that must not be injected. They are pure functions, so --dry-run gives the same answers as a run.
-import { groupBy } from '../../util/grouped.ts';
 import { processOfPlan } from '../../faults/process/processes.ts';
 import type { Fault, FaultCall, FaultPlan, HostFaultScripts } from '../../faults/fault.ts';
 import { faultCausesRestart } from '../../judge/timeline/triggered-defects.ts';
@@ -285,7 +284,7 @@ function intendedEffectsOf(
  * refusal for each host that would not come back.
  */
 export function uniqueRefusals(refusals: readonly SafetyRefusal[]): readonly SafetyRefusal[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     refusals,
     ({ host, hostCount, flag, reason }) =>
       host ?? (hostCount === undefined ? (flag ?? reason) : '--allow-hosts'),

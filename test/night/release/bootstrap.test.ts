@@ -16,7 +16,7 @@ const INSTALLING = 'holdfast: installing npm packages (npm ci)';
 const exit = (code: number): readonly string[] => ['sh', '-c', `exit ${code}`];
 
 /** A checkout whose only package is a folder of its own, so that npm ci needs no network. */
-function freshClone(node = '>=20.19'): string {
+function freshClone(node = '>=26'): string {
   const root = mkdtempSync(join(tmpdir(), 'clone-'));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   cpSync(BIN, join(root, 'bin'), { recursive: true });
@@ -143,7 +143,7 @@ describe('a fresh clone', () => {
     onTestFinished(() => void registry.close());
     await once(registry, 'listening');
     const resolved = `http://127.0.0.1:${(registry.address() as AddressInfo).port}/far.tgz`;
-    const manifest = { engines: { node: '>=20.19' }, dependencies: { far: resolved } };
+    const manifest = { engines: { node: '>=26' }, dependencies: { far: resolved } };
     const packages = { '': manifest, 'node_modules/far': { version: '1.0.0', resolved } };
     writeFileSync(join(root, 'package.json'), JSON.stringify(manifest));
     writeFileSync(join(root, 'package-lock.json'), JSON.stringify({ lockfileVersion: 3, packages }));

@@ -14,7 +14,6 @@ import {
   HoldfastError,
   UsageError,
 } from '../../../harness/util/errors.ts';
-import { groupBy } from '../../../harness/util/grouped.ts';
 import { runInterruptibly } from '../../../harness/util/processes/interruptible.ts';
 import { silentProgress } from '../../../harness/util/progress.ts';
 import { requireKnownName, unknownNameError } from '../../../harness/util/suggest.ts';
@@ -236,7 +235,7 @@ async function main(): Promise<number> {
       print(result, request.json);
     }
     const states = rows.flatMap(({ cells }) => Object.values(cells).map(({ state }) => state));
-    const totals = [...groupBy(states, (state) => state)].map(([state, all]) => `${all.length} ${state}`);
+    const totals = [...Map.groupBy(states, (state) => state)].map(([state, all]) => `${all.length} ${state}`);
     if (!request.json) console.log(totals.join(', '));
     return isClean(result) ? EXIT_CODES.pass : EXIT_CODES.fail;
   } catch (thrown) {

@@ -3,7 +3,6 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 import type { WithoutReport } from '../../../harness/library.ts';
-import { groupBy } from '../../../harness/util/grouped.ts';
 import { deriveSeed } from '../../../harness/util/random.ts';
 import { PROGRAMS } from '../remedies/programs.ts';
 import { FOLDER } from '../watch/cluster.ts';
@@ -87,7 +86,7 @@ test('after each yes, the drain ends and every workload runs elsewhere; nine of 
     draw,
     play,
   );
-  const byOutcome = groupBy(all, ({ outcome }) => outcome);
+  const byOutcome = Map.groupBy(all, ({ outcome }) => outcome);
   const right = all.filter(({ outcome }) => outcome.startsWith('right'));
   console.log(
     [

@@ -5,7 +5,6 @@ import { StandInKubelets } from '../../fixtures/stand-in-kubelets.ts';
 import { isPodReady } from '../../../harness/cluster/state/readiness.ts';
 import { requestJson } from '../../../harness/kube/calls.ts';
 import { lintWithout, type WithoutReport } from '../../../harness/library.ts';
-import { groupBy } from '../../../harness/util/grouped.ts';
 import { HOST } from '../../no-lab/unit/advice/files.ts';
 import { type ControlPlane, startControlPlane, startWebhook } from './control-plane.ts';
 import { type Backend, type DrawnSet, PRIORITY_CLASS } from './draw.ts';
@@ -40,7 +39,7 @@ export class Observer {
       (pod) =>
         isPodReady(pod) && !pod.metadata?.deletionTimestamp && this.#alive.has(pod.spec?.nodeName ?? ''),
     );
-    const byWorkload = groupBy(
+    const byWorkload = Map.groupBy(
       serving,
       ({ metadata }) => `${metadata?.namespace}/${metadata?.labels?.['app']}`,
     );

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { WithoutReport } from '../../../harness/library.ts';
-import { groupBy } from '../../../harness/util/grouped.ts';
 import { deriveSeed } from '../../../harness/util/random.ts';
 import { GRACE_S } from './control-plane.ts';
 import { drawSet } from './draw.ts';
@@ -77,7 +76,7 @@ test('of 100 drawn sets, 95 are predicted rightly, and no yes is wrong', async (
   const all: Judged[] = [];
   for (let number = 0; number < ROUNDS; number += 1) all.push(...(await round(number)));
   const right = all.filter(({ wrong, unknown }) => wrong.length + unknown.length === 0);
-  const answers = [...groupBy(all, ({ answer }) => answer)].map(
+  const answers = [...Map.groupBy(all, ({ answer }) => answer)].map(
     ([answer, same]) => `${same.length} ${answer}`,
   );
   const hit = all.reduce((sum, { workloads }) => sum + workloads, 0);

@@ -1,5 +1,5 @@
 // The invariants of the judge hold for the faults of every scenario on every topology, whichever requests fail.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED, STACKED_INSTANCES } from '../../fixtures/runs/found-topology.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
@@ -122,7 +122,7 @@ test.each(DESIGNS)(
     };
     expect(effects.length).toBeGreaterThan(5);
     for (const effect of effects) {
-      fc.assert(
+      await fc.assert(
         fc.property(timing, answers, (time, oks) => holds([[effect, time]], oks)),
         { numRuns: 1 },
       );
@@ -131,6 +131,6 @@ test.each(DESIGNS)(
       minLength: 2,
       maxLength: 3,
     });
-    fc.assert(fc.property(overlapping, answers, holds), { numRuns: 10 });
+    await fc.assert(fc.property(overlapping, answers, holds), { numRuns: 10 });
   },
 );

@@ -1,7 +1,7 @@
 // Worse samples never give a better verdict, or a milder first screen. This holds for recorded runs that pass, and for those that fail.
 // For a longer search: HOLDFAST_TEST_SEED=new HOLDFAST_TEST_RUNS=20 npx vitest run test/no-lab/journals/worse
 import { crc32 } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CAUSE_NAMES } from '../../../harness/judge/verdict/causes/index.ts';
 import { overloadPeriods } from '../../../harness/judge/timeline/measurement/machine.ts';
@@ -53,13 +53,13 @@ for (const journal of allJournals()) {
   test(`${journal} gets no more certain by dropped samples`, { tags }, () => expectNoMoreCertain(journal));
 }
 
-function expectNoBetter(journal: string): void {
+async function expectNoBetter(journal: string): Promise<void> {
   const scenarios = scenariosOfJournal(journal);
   const property = fc.property(
     fc.record({ index: fc.nat(scenarios.length - 1), subject: limits, accept: acceptances }),
     harms,
     harms,
-    ({ index, subject, accept }, ...steps) => {
+    ({ index, subject, accept }, first, second) => {
       let record = scenarios[index] as ScenarioRecord;
       if (subject) record = withLimit(record, `${subject} outage ${LIMIT_MS}ms`);
       if (accept) record = accepting(record, accept.upTo, accept.overLimits);
@@ -67,7 +67,7 @@ function expectNoBetter(journal: string): void {
       let [before = judgeScenario(record)] = earlier.result.scenarios;
       expectFiguresFromResult(earlier);
       expectPassWithinLimits(earlier);
-      for (const harm of steps) {
+      for (const harm of [first, second]) {
         const worse = worsened(record, harm);
         const report = reportOfRecord(worse.record);
         const [after = before] = report.result.scenarios;
@@ -89,7 +89,7 @@ function expectNoBetter(journal: string): void {
     },
   );
   const seed = (fc.readConfigureGlobal().seed ?? 1) + crc32(journal);
-  fc.assert(property, {
+  await fc.assert(property, {
     seed,
     numRuns: Number(process.env.HOLDFAST_TEST_RUNS ?? 1),
     endOnFailure: true,
@@ -99,7 +99,7 @@ function expectNoBetter(journal: string): void {
 }
 
 /** All or some of the samples that a harm has failed are dropped. */
-function expectNoMoreCertain(journal: string): void {
+async function expectNoMoreCertain(journal: string): Promise<void> {
   const scenarios = scenariosOfJournal(journal);
   const drawn = fc.record({
     index: fc.nat(scenarios.length - 1),
@@ -115,7 +115,7 @@ function expectNoMoreCertain(journal: string): void {
     if (after.verdict === 'pass') expect(lastingVerdict(before)).toBe('pass');
   });
   const seed = (fc.readConfigureGlobal().seed ?? 1) + crc32(journal);
-  fc.assert(property, {
+  await fc.assert(property, {
     seed,
     numRuns: Number(process.env.HOLDFAST_TEST_RUNS ?? 1),
     endOnFailure: true,

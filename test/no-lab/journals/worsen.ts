@@ -1,5 +1,5 @@
 // Random ways to make a recorded scenario worse.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   baselineEndMs,
   eventsOfType,

@@ -152,9 +152,9 @@ test('pods show what nodes see, and are removed afterwards', { ...LIMIT, tags: [
 
 test('a cluster that cannot pull the image is one error, and nothing is left', LIMIT, async () => {
   const { api, request } = await start();
-  const watching = runWatch({ ...request, fromNodes: true, probeImage: 'registry.local/node:22' });
+  const watching = runWatch({ ...request, fromNodes: true, probeImage: 'registry.local/node:26' });
   const failed = expect(watching).rejects.toThrow(
-    'no probe pod with the image registry.local/node:22 runs: cp-1: ImagePullBackOff: not found',
+    'no probe pod with the image registry.local/node:26 runs: cp-1: ImagePullBackOff: not found',
   );
   await addPod(api, 'cp-1');
   const [namespace] = api.objects(NAMESPACES).map(({ metadata }) => metadata.name);

@@ -4,7 +4,6 @@ import { format, resolveConfig } from 'prettier';
 import { expect, test } from 'vitest';
 import { applyRules, permissionsNeededByRules, LINT_RULES } from '../../../harness/lint/index.ts';
 import type { ClusterRoleRule } from '../../../harness/lint/sections.ts';
-import { groupBy } from '../../../harness/util/grouped.ts';
 import { ROOT } from '../../support/manual.ts';
 
 const ROLES = `# What holdfast lint and holdfast watch need (docs/lint.md). Bind the first role, or both.
@@ -33,7 +32,7 @@ async function expectFile(name: string, text: string): Promise<void> {
 }
 
 function roleOf(name: string, permissions: readonly ClusterRoleRule[]): string {
-  const rules = [...groupBy(permissions, ({ on, names }) => `${on} ${names?.join() ?? ''}`).values()].map(
+  const rules = [...Map.groupBy(permissions, ({ on, names }) => `${on} ${names?.join() ?? ''}`).values()].map(
     (same) => {
       const [{ on = '', names } = {}] = same;
       const verbs = `verbs: [${[...new Set(same.flatMap((one) => one.verbs))].sort().join()}]`;

@@ -1,5 +1,5 @@
 // The comparison of reported and real outages, with hand-written samples.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ALWAYS_MERGED_PAUSE_MS } from '../../../harness/record/failure-groups.ts';
 import { seededRandom } from '../../../harness/util/random.ts';
@@ -39,14 +39,14 @@ function samplesOf({ truths, untilMs, phaseMs = 0, transitMs = 0 }: World): Watc
 }
 
 describe('judgeOutages', () => {
-  it('accepts a perfect prober for any phase, length and transit time', () => {
+  it('accepts a perfect prober for any phase, length and transit time', async () => {
     const worlds = fc.record({
       phaseMs: fc.double({ min: 0, max: 10, noNaN: true }),
       fromMs: fc.double({ min: 100, max: 200, noNaN: true }),
       lengthMs: fc.double({ min: 20, max: 500, noNaN: true }),
       transitMs: fc.double({ min: 0, max: 30, noNaN: true }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(worlds, ({ phaseMs, fromMs, lengthMs, transitMs }) => {
         const truths = [outage(fromMs, fromMs + lengthMs)];
         const samples = samplesOf({ truths, untilMs: 1000, phaseMs, transitMs });
@@ -189,8 +189,8 @@ describe('planOutages', () => {
     leadMs: 500,
   } as const;
 
-  it('uses every length once with sufficient pauses, and depends only on the seed', () => {
-    fc.assert(
+  it('uses every length once with sufficient pauses, and depends only on the seed', async () => {
+    await fc.assert(
       fc.property(fc.integer(), (seed) => {
         const plan = planOutages(options, seededRandom(seed));
         expect(plan.map(({ lengthMs }) => lengthMs).sort((a, b) => a - b)).toEqual([5, 10, 30, 600]);

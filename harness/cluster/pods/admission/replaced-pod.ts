@@ -10,7 +10,6 @@ import {
   type PodSpec,
   type WorkloadFacts,
 } from '../../../domain/workloads/pods.ts';
-import { groupBy } from '../../../util/grouped.ts';
 
 const TEMPLATE_HASH_LABEL = 'pod-template-hash';
 const REVISION_LABEL = 'controller-revision-hash';
@@ -34,10 +33,13 @@ export function findReplacedPods(
   return workloads
     .filter(({ kind, isIgnored }) => isTemplatedKind(kind) && !isIgnored)
     .flatMap((workload) =>
-      [...groupBy(workload.pods, revisionOf).values()].flatMap((same) => {
+      [...Map.groupBy(workload.pods, revisionOf).values()].flatMap((same) => {
         const admittedMs = same.reduce((latest, { createdMs = 0 }) => Math.max(latest, createdMs), 0);
         // Each pod of a StatefulSet has a name, labels and claims of its own.
-        const alike = groupBy(same.filter(isReplaced), ({ name }) => workload.kind === 'StatefulSet' && name);
+        const alike = Map.groupBy(
+          same.filter(isReplaced),
+          ({ name }) => workload.kind === 'StatefulSet' && name,
+        );
         return [...alike.values()].flatMap((pods) => {
           const spec = specs[pods[0]?.spec ?? -1];
           return spec ? { workload, pods, spec, admittedMs } : [];

@@ -3,7 +3,6 @@ import type * as k8s from '@kubernetes/client-node';
 import { ApiStatusError, listObjectsAtPath } from '../../../kube/calls.ts';
 import type { KubeApi } from '../../../kube/client.ts';
 import type { Labels } from '../../../domain/workloads/selectors.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { omit } from '../../../util/omit.ts';
 import { type AdmissionWebhook, interceptsPodCreation } from '../../inspection/webhooks.ts';
 import { parseQuantity } from '../spec.ts';
@@ -91,7 +90,7 @@ export async function readRuleSources(api: KubeApi): Promise<RuleSources> {
   return {
     namespaces: new Map(namespaces),
     clusterRules: [...validating, ...mutating, ...bindings.map((one) => policyRules(one, policies))].flat(),
-    rulesByNamespace: groupBy(namespaced, ({ namespace }) => namespace),
+    rulesByNamespace: Map.groupBy(namespaced, ({ namespace }) => namespace),
     overdrawnQuotas: new Map(quotas.flatMap((one) => (one.isOverdrawn ? [[one.namespace, one.title]] : []))),
     existing: { ServiceAccount: existing[0], PriorityClass: existing[1], RuntimeClass: existing[2] },
     rollouts: new Map(rollouts),

@@ -2,7 +2,6 @@
 // probes, such as a load balancer on each node.
 import { clusterTimerOf, nodeGraceMs } from '../../../domain/facts.ts';
 import type { NodeStateEvent, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { HeartbeatGap } from '../../result/heartbeats.ts';
 import { unaffectedNodes, ownHeartbeatGaps } from '../../timeline/heartbeats.ts';
 import {
@@ -40,7 +39,7 @@ export function unaffectedNodesNotReady(record: ScenarioRecord): readonly NotRea
   const overdue = ownHeartbeatGaps(record).filter(
     ({ node, lowerMs }) => lowerMs > graceMs && !marked.some((one) => one.node === node && one.isAlone),
   );
-  const unmarked = [...groupBy(overdue, ({ node }) => node).values()].flatMap((same) => same.slice(0, 1));
+  const unmarked = [...Map.groupBy(overdue, ({ node }) => node).values()].flatMap((same) => same.slice(0, 1));
   return [
     ...marked,
     ...unmarked.map((gap): NotReadyNode => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   measureFailoverSteps,
@@ -24,8 +24,8 @@ describe('the span between two moments', () => {
       truthMs: fromMs + (widthMs * share) / 1000,
     }));
 
-  test('contains the true duration, for any true times within their bounds', () => {
-    fc.assert(
+  test('contains the true duration, for any true times within their bounds', async () => {
+    await fc.assert(
       fc.property(anyMoment, anyMoment, (one, other) => {
         const { lowerMs, upperMs = NaN } = durationBetween(one.moment, other.moment);
         const truthMs = Math.max(0, other.truthMs - one.truthMs);

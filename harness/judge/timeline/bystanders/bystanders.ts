@@ -1,6 +1,5 @@
 // Finds bystanders: workloads that were harmed although no fault or drain was aimed at them.
 import type { PodStateEvent, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import { eventsOfType, faultLifecycles, injectedFaults, recordEndMs } from '../scenario-view.ts';
 import { apiOutages } from './applications.ts';
@@ -84,7 +83,7 @@ export function bystandersOf(record: ScenarioRecord): readonly Bystander[] | und
         !(one.isDrain && stopped.includes(workload)),
     );
   const harms = all.filter((harm) => !isAimedAt(harm) && !isUnreadyWithTargetNode(harm, record));
-  return [...groupBy(harms, ({ workload }) => workload)]
+  return [...Map.groupBy(harms, ({ workload }) => workload)]
     .flatMap(([workload, own]) =>
       own
         .map((harm) => outageOfHarm(harm, record))
@@ -177,7 +176,7 @@ function brokenNodePeriods(record: ScenarioRecord): readonly BrokenNodePeriod[] 
       toMs: (steady?.atMs ?? Infinity) + MAX_REPORT_DELAY_MS,
     }));
   });
-  const byStates = [...groupBy(eventsOfType(record.events, 'node'), ({ node }) => node)].flatMap(
+  const byStates = [...Map.groupBy(eventsOfType(record.events, 'node'), ({ node }) => node)].flatMap(
     ([node, states]) =>
       states.flatMap(({ atMs, ready, cordoned, boot, deleted }, index) => {
         const untilMs = states[index + 1]?.atMs ?? Infinity;

@@ -1,7 +1,6 @@
 // Tracks the desired number of replicas of each workload, and when its pod template was changed.
 import type { JournalEvent } from '../../../record/events.ts';
 import type { DesiredReplicasEvent } from '../../../record/workloads.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { eventsOfType } from '../scenario-view.ts';
 
 /**
@@ -13,7 +12,7 @@ export class DesiredReplicas {
   readonly #changes: ReadonlyMap<string, readonly DesiredReplicasEvent[]>;
 
   constructor(events: readonly JournalEvent[]) {
-    this.#changes = groupBy(eventsOfType(events, 'replicas'), ({ workload }) => workload);
+    this.#changes = Map.groupBy(eventsOfType(events, 'replicas'), ({ workload }) => workload);
   }
 
   /** Returns the lowest desired number of replicas around that time, or undefined if none was recorded. */

@@ -3,7 +3,6 @@ import { hostnameOfHolder } from '../../../domain/heartbeats.ts';
 import { namespaceOf } from '../../../domain/workloads/pods.ts';
 import type { JournalEvent, PodStateEvent } from '../../../record/events.ts';
 import type { WorkloadLeaseEvent } from '../../../record/workloads.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { eventsOfType } from '../scenario-view.ts';
 import type { WORKLOAD_HARM_KINDS } from '../../result/bystanders.ts';
 import { MAX_WATCH_SKEW_MS, DesiredReplicas } from './desired-replicas.ts';
@@ -36,10 +35,10 @@ const DISRUPTION_REASON_TEXTS: Readonly<Record<string, string>> = {
 
 export function findWorkloadHarms(events: readonly JournalEvent[]): readonly WorkloadHarm[] {
   const [histories, wanted] = [podHistories(events), new DesiredReplicas(events)];
-  const leases = groupBy(eventsOfType(events, 'lease.held'), ({ lease }) => lease);
+  const leases = Map.groupBy(eventsOfType(events, 'lease.held'), ({ lease }) => lease);
   return [
     ...histories.flatMap(interruptionHarms),
-    ...[...groupBy(histories, ([first]) => workloadName(first)).values()].flatMap((own) =>
+    ...[...Map.groupBy(histories, ([first]) => workloadName(first)).values()].flatMap((own) =>
       replacementHarms(own, wanted),
     ),
     ...[...leases.values()].flatMap((holders) => lostLeaseHarms(holders, histories)),

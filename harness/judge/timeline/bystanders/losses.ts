@@ -1,7 +1,6 @@
 // Measures how long each workload had no ready pod, and how long it had too few. Pods on broken or drained hosts count too.
 import { isPerNodeKind } from '../../../domain/workloads/pods.ts';
 import type { PodStateEvent, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import { hostsDownOrFrozen } from '../../../model/damage.ts';
 import { type InjectedFault, injectedFaults, recordEndMs } from '../scenario-view.ts';
@@ -36,8 +35,8 @@ export function worstPodShortages(
 ): readonly PodShortage[] {
   const wanted = new DesiredReplicas(record.events);
   const faults = injectedFaults(record);
-  const byPod = groupBy(harms, ({ pod }) => pod);
-  return [...groupBy(podHistories(record.events), ([first]) => workloadName(first))]
+  const byPod = Map.groupBy(harms, ({ pod }) => pod);
+  return [...Map.groupBy(podHistories(record.events), ([first]) => workloadName(first))]
     .flatMap(([workload, histories]) => {
       const changes = histories.flatMap((history) =>
         servingChangesOf(history, faults, byPod.has(history[0])),

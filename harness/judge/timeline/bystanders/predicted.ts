@@ -6,7 +6,6 @@ import {
   type WorkloadFacts,
 } from '../../../domain/workloads/pods.ts';
 import type { FaultEffect, PodStateEvent, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { impactOnWorkloads } from '../../../model/impact.ts';
 import { mayDisruptPods } from '../../../model/pods/nodes.ts';
 import { describeWorkloadOutage } from '../../../model/pods/loss-texts.ts';
@@ -103,7 +102,7 @@ function applyEventsToPods(
       .filter(isBetween)
       .map((one) => [one.pod, one]),
   );
-  const byWorkload = groupBy([...latest.values()], workloadName);
+  const byWorkload = Map.groupBy([...latest.values()], workloadName);
   return {
     ...pods,
     nodes: pods.nodes.map((node) => {

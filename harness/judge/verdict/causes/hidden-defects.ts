@@ -1,7 +1,6 @@
 // Turns the defects that were found before the run, and that a scenario has triggered, into causes. Each cause has the id of its lint
 // finding.
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatNameList } from '../../../util/text.ts';
 import { triggeredDefects } from '../../timeline/triggered-defects.ts';
 import { eventsOfType, recordEndMs } from '../../timeline/scenario-view.ts';
@@ -11,7 +10,7 @@ import { AVAILABILITY_SUBJECTS, type Cause, injectionStep } from './cause.ts';
 const MEASURABLE_DEFECT_PATTERN = /^(path-|certificate-|pinned-|apiserver-|vip-|standby-|login-|dns-)/;
 
 export function hiddenDefectCauses(record: ScenarioRecord): readonly Cause[] {
-  return [...groupBy(triggeredDefects(record), ({ defect }) => defect.id)].flatMap(
+  return [...Map.groupBy(triggeredDefects(record), ({ defect }) => defect.id)].flatMap(
     ([name, same]): Cause[] => {
       const [first] = same;
       if (!first) return [];

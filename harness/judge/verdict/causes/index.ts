@@ -1,7 +1,6 @@
 // The list of all known causes. To add a cause, write its file and add it to `CAUSES`.
 import { withMistakeOfDrill } from '../drill/cause.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../../result/result.ts';
 import { unexplainedViolations } from '../violations/violations.ts';
 import { allPodsOnOneNode } from './all-pods-on-one-node.ts';
@@ -156,7 +155,7 @@ export function groupFailuresByCause(
   const proven = counted.flatMap(({ name: scenario, causes = [] }) =>
     causes.map((cause) => ({ scenario, cause })),
   );
-  const causes = [...groupBy(proven, ({ cause }) => cause.name).values()]
+  const causes = [...Map.groupBy(proven, ({ cause }) => cause.name).values()]
     .flatMap((group): RunCause[] => {
       const ordered = group.toSorted((one, other) => other.cause.effectMs - one.cause.effectMs);
       const [worst] = ordered;

@@ -5,7 +5,6 @@
 import type { ClusterTimers, Description } from '../../../domain/description.ts';
 import { clusterTimerOf } from '../../../domain/facts.ts';
 import type { RequiredStateEvent, LeaderLeaseEvent, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatDuration } from '../../../util/text.ts';
 import { leaderTakeoverMs } from '../../../model/timers.ts';
 import type { ScenarioResult } from '../../result/result.ts';
@@ -50,7 +49,7 @@ interface LeaseTakeover {
 }
 
 function expiredLeaseTakeovers(record: ScenarioRecord): LeaseTakeover[] {
-  const leases = groupBy(sortedByTime(eventsOfType(record.events, 'lease')), ({ lease }) => lease);
+  const leases = Map.groupBy(sortedByTime(eventsOfType(record.events, 'lease')), ({ lease }) => lease);
   return [...leases.values()].flatMap((seen) =>
     seen.slice(1).flatMap((next, index): LeaseTakeover[] => {
       const former = seen[index];

@@ -1,5 +1,5 @@
 // Checks that consistent reads and watches agree with the acknowledged writes. The rules are in measure/prober/cluster/answer-rules.ts.
-import { groupBy, sumByKey } from '../../../util/grouped.ts';
+import { sumByKey } from '../../../util/grouped.ts';
 import { pluralize } from '../../../util/text.ts';
 import { type Check, fail, listing, pass } from '../check.ts';
 import { eventsOfType } from '../../timeline/scenario-view.ts';
@@ -14,7 +14,7 @@ export const answersRight = {
     const measured = { value: wrong.length, unit: 'wrong answers' };
     const [first] = wrong;
     if (first) {
-      const kinds = [...groupBy(wrong, ({ rule }) => rule)].map(([rule, same]) => {
+      const kinds = [...Map.groupBy(wrong, ({ rule }) => rule)].map(([rule, same]) => {
         const places = [...new Set(same.map(({ from }) => from))].join(', ');
         return `A ${rule} from ${places}${same.length > 1 ? ` (${same.length} times)` : ''}: ${same[0]?.detail ?? ''}`;
       });

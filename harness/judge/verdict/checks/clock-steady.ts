@@ -3,7 +3,6 @@
 // must agree within normal drift.
 import { offsetContradictionMs } from '../../../record/clock-offset.ts';
 import type { ClockMeasured, ProberNoise, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatVerdictTime } from '../../../util/text.ts';
 import { type Check, inconclusive, pass } from '../check.ts';
 import { eventsOfType } from '../../timeline/scenario-view.ts';
@@ -56,7 +55,7 @@ function wallClockJumpIn({ wallClockStepMs = 0, atMs, windowMs }: ProberNoise): 
 
 /** Returns how far each host's clocks jumped between two offset measurements of the same boot, beyond what normal drift explains. */
 function hostClockJumps({ events }: ScenarioRecord): ClockJump[] {
-  const boots = groupBy(eventsOfType(events, 'clock.measured'), ({ host, boot }) => `${host} ${boot}`);
+  const boots = Map.groupBy(eventsOfType(events, 'clock.measured'), ({ host, boot }) => `${host} ${boot}`);
   return [...boots.values()].flatMap((measures) =>
     measures.slice(1).flatMap((next, index) => {
       const last = measures[index] ?? next;

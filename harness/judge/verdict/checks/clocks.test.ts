@@ -1,5 +1,5 @@
 // The effect of clock uncertainty on verdicts and measured times.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { inserted } from '../../../../test/fixtures/runs/altered.ts';
 import { clockMeasured, heldTwiceFor, withUncertainty } from '../../../../test/fixtures/runs/clock-runs.ts';
@@ -102,7 +102,7 @@ describe('the clock of a host', () => {
   });
 });
 
-test('the true time with two VIP holders lies between the certain and the possible time', () => {
+test('the true time with two VIP holders lies between the certain and the possible time', async () => {
   const third = 'third.master';
   const unsampled = goodRun()
     .filter(({ type }) => type !== 'sample')
@@ -110,7 +110,7 @@ test('the true time with two VIP holders lies between the certain and the possib
   const time = fc.integer({ min: MOMENTS.probesStartedMs + 500, max: MOMENTS.faultFromMs - 500 });
   const anyUncertaintyMs = fc.integer({ min: 0, max: 120 });
   const error = fc.double({ min: -1, max: 1, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(
       time,
       time,

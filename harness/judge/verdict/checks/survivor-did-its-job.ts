@@ -1,5 +1,4 @@
 // Checks that the host that takes over in a failover can do everything that the lost host did.
-import { groupBy } from '../../../util/grouped.ts';
 import { pluralize, formatNameList, joinAsSentences } from '../../../util/text.ts';
 import { type Check, pass } from '../check.ts';
 import { FAILED_TEST_TEXTS } from '../../../lint/defects/failed-test-texts.ts';
@@ -18,7 +17,7 @@ export const survivorDidItsJob = {
     const failures = [
       ...asked.flatMap(({ hosts, answers, fromMs, atMs }) => {
         const moment = { fromMs, toMs: atMs };
-        const failed = groupBy(
+        const failed = Map.groupBy(
           answers.filter(({ outcome }) => outcome !== 'ok'),
           ({ kind }) => kind,
         );

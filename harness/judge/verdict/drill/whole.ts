@@ -1,7 +1,6 @@
 // Decides whether a cluster is whole, from its examinations before and after a drill.
 import { type Description, hostsWithRole } from '../../../domain/description.ts';
 import type { ClusterExamined, EtcdMemberView } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatNameList, pluralize } from '../../../util/text.ts';
 import type { WholePart } from '../../result/drill.ts';
 
@@ -46,9 +45,9 @@ export function isWholeBeforeSearch(examined: Examinations): boolean {
  */
 export function etcdClustersOf({ etcd }: ClusterExamined): readonly (readonly EtcdMemberView[])[] {
   const members = etcd.filter(({ peers }) => peers);
-  return [...groupBy(members, identityOf).values()].flatMap((same) => {
+  return [...Map.groupBy(members, identityOf).values()].flatMap((same) => {
     const highest = Math.max(...same.map(({ revisions }) => revisions?.[0] ?? 0));
-    return [...groupBy(same, ({ revisions }) => (revisions?.[1] ?? highest) < highest).values()];
+    return [...Map.groupBy(same, ({ revisions }) => (revisions?.[1] ?? highest) < highest).values()];
   });
 }
 

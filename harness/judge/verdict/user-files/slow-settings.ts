@@ -2,7 +2,6 @@
 import type { SettingPlace } from '../../../domain/topology/file-settings.ts';
 import { SLOW_CHECK_THRESHOLD_MS } from '../../../lint/cluster-facts.ts';
 import { sumOfTermsMs, type TimeLimitTerms } from '../../../model/time-limit.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { limitsKept } from '../checks/limits-kept.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../result/result.ts';
 import type { Violation } from '../../result/violations.ts';
@@ -30,7 +29,9 @@ export function findSlowSettings(
 
 export function slowestOfEachSetting(all: readonly SlowSetting[]): SlowSetting[] {
   const slowestFirst = all.toSorted((one, other) => other.ms - one.ms);
-  return [...groupBy(slowestFirst, ({ setting }) => setting).values()].flatMap((same) => same.slice(0, 1));
+  return [...Map.groupBy(slowestFirst, ({ setting }) => setting).values()].flatMap((same) =>
+    same.slice(0, 1),
+  );
 }
 
 /** Returns the terms of the promise whose length explains the violation, or no terms. */
@@ -56,7 +57,7 @@ function promiseToBlame(
 
 /** Returns the setting with the largest share, unless the times that no setting changes are longer. */
 function mainSettingOf(terms: TimeLimitTerms): Pick<SlowSetting, 'setting' | 'ms'> | undefined {
-  const [{ setting, ms } = { setting: undefined, ms: 0 }] = [...groupBy(terms, (term) => term.setting)]
+  const [{ setting, ms } = { setting: undefined, ms: 0 }] = [...Map.groupBy(terms, (term) => term.setting)]
     .map(([name, same]) => ({ setting: name, ms: sumOfTermsMs(same) }))
     .toSorted((one, other) => other.ms - one.ms);
   return setting === undefined ? undefined : { setting, ms };

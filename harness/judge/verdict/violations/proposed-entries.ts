@@ -1,6 +1,5 @@
 // Proposes the entries of holdfast.yaml that would accept the violations of a run.
 import { LINT_RULES } from '../../../lint/index.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { CAUSES } from '../causes/index.ts';
 import { countsTowardsVerdict, type ScenarioResult } from '../../result/result.ts';
 import { acceptableLengthMs } from './acceptance.ts';
@@ -24,7 +23,7 @@ export function proposeEntries(scenarios: readonly ScenarioResult[]): readonly P
       return (violation.causes ?? []).map((id) => ({ id, where: scenario.name, ms, check: violation.check }));
     }),
   );
-  return [...groupBy(open, ({ id, where }) => `${id} ${where}`).values()].flatMap((same) => {
+  return [...Map.groupBy(open, ({ id, where }) => `${id} ${where}`).values()].flatMap((same) => {
     const longestMs = Math.max(...same.map(({ ms }) => ms));
     return same.slice(0, 1).map(({ id, where }) => ({
       id,

@@ -5,7 +5,6 @@ import { CONFIG_PATH_BY_PROGRAM } from '../../../config/lab-files/programs.ts';
 import type { BuildRemark } from '../../../domain/build-remarks.ts';
 import { type Description, vipCandidateHosts } from '../../../domain/description.ts';
 import { ANY_EXIT_CODE, type Host, type RunResult } from '../../../hosts/host.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { Rejection } from './rejection-error.ts';
 
 type Program = keyof typeof CONFIG_PATH_BY_PROGRAM;
@@ -106,7 +105,7 @@ function toRemarks(
     const where = `${prefix}${posix.resolve(posix.dirname(mainPath), path)}${line ? `:${line}` : ''}`;
     return { key: `${kind} ${where} ${line ?? text}`, remark: { kind, program, where, text } };
   });
-  return [...groupBy(located, ({ key }) => key).values()].flatMap((same) => {
+  return [...Map.groupBy(located, ({ key }) => key).values()].flatMap((same) => {
     const text = [...new Set(same.map(({ remark }) => remark.text))].join('; ');
     return same.slice(0, 1).map(({ remark }) => ({ ...remark, text }));
   });

@@ -2,7 +2,6 @@
 import { userFilesOn } from '../../../config/lab-files/host-files.ts';
 import type { Description } from '../../../domain/description.ts';
 import { UsageError } from '../../../util/errors.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { createSecretMasker } from '../../../util/secrets.ts';
 
 export const MAX_LINES_QUOTED = 12;
@@ -55,7 +54,7 @@ export function errorOfRejections(topology: Description, rejections: readonly Re
     text: `${what}:\n${quoteWords(topology, host, words)}`,
     advice: adviceFor(words),
   }));
-  const entries = [...groupBy(quoted, ({ text }) => text)].map(([text, same]) => ({
+  const entries = [...Map.groupBy(quoted, ({ text }) => text)].map(([text, same]) => ({
     text: `${same.map(({ host }) => host).join(', ')}: ${text}`,
     advice: same[0]?.advice ?? DEFAULT_ADVICE,
   }));

@@ -3,7 +3,6 @@ import { readUserTexts } from '../../../config/lab-files/host-files.ts';
 import type { BuildRemark } from '../../../domain/build-remarks.ts';
 import type { Description } from '../../../domain/description.ts';
 import type { Host } from '../../../hosts/host.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { LabStepContext } from '../context.ts';
 import { recordRemarks } from './remarks.ts';
 
@@ -82,7 +81,7 @@ export async function addMissingRequirements(
   { lab, topology, signal }: LabStepContext,
   host: Host,
 ): Promise<void> {
-  const wanted = groupBy(requirementsOfFiles(topology, host.name), ({ kind, name }) => `${kind} ${name}`);
+  const wanted = Map.groupBy(requirementsOfFiles(topology, host.name), ({ kind, name }) => `${kind} ${name}`);
   if (wanted.size === 0) return;
   const stdin = `${[...wanted.keys()].join('\n')}\n`;
   const { stdout } = await host.run(['sh', '-c', ADD_MISSING_SCRIPT], { stdin, signal });

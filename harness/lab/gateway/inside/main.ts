@@ -29,6 +29,7 @@ const HOP_HEADER_PATTERN =
 
 const settings = JSON.parse(process.argv[2] ?? '') as InsideSettings;
 const holdfast = connect('http://holdfast', {
+  // @ts-expect-error Node.js takes a pair of its own streams too, but its types know only web streams.
   createConnection: () => Duplex.from({ readable: process.stdin, writable: process.stdout }),
   settings: { initialWindowSize: STREAM_WINDOW_BYTES },
   maxSessionMemory: 1_000,

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { answerQuery } from './names.ts';
 
@@ -25,8 +25,8 @@ test('a resolver gets the hosts of the lab, the gateway for sites, and no addres
   await expect(resolver.resolve6('github.com')).rejects.toMatchObject({ code: 'ENODATA' });
 });
 
-test('any packet gets an answer', () => {
-  fc.assert(
+test('any packet gets an answer', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => answerQuery(Buffer.from(bytes), SETTINGS).answer.length > 0),
   );
 });

@@ -1,6 +1,6 @@
 // Reading image archives in all formats, and rejecting dangerous ones.
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   dockerSave,
@@ -162,7 +162,7 @@ const anyForm = fc.constantFrom(...forms, ...forms.map((form) => gzipSync(form))
 
 test('rejects archives that are truncated anywhere', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       anyForm,
       fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
       async (form, share) => {
@@ -184,7 +184,7 @@ test('changed bytes cause a InvalidArchiveError, or a result of about the same l
     maxLength: 4,
   });
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...forms), changes, async (form, changed) => {
+    fc.property(fc.constantFrom(...forms), changes, async (form, changed) => {
       const damaged = Buffer.from(form);
       for (const [place, change] of changed)
         damaged[place % form.length] = (damaged[place % form.length] ?? 0) ^ change;
@@ -201,7 +201,7 @@ test('changed bytes cause a InvalidArchiveError, or a result of about the same l
 
 test('rejects random bytes', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 2000 }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 2000 }), async (bytes) => {
       await refusalOf(Buffer.from(bytes));
     }),
     { numRuns: 300 },

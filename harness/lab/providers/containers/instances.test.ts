@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { TWO_HOSTS } from '../../../../test/support/hosts/two-hosts.ts';
 import { gatewayOf } from '../../../domain/topology/addresses.ts';
@@ -35,9 +35,9 @@ test('an instance out of range is a usage error with the valid range', () => {
   expect(() => shiftTopologyAddresses(topology, -1)).toThrow('instance -1');
 });
 
-test('no two instances overlap', () => {
+test('no two instances overlap', async () => {
   const instance = fc.integer({ min: 0, max: 245 });
-  fc.assert(
+  await fc.assert(
     fc.property(instance, instance, (one, other) => {
       const networks = [one, other].map((n) => shiftTopologyAddresses(topology, n).network) as [
         string,

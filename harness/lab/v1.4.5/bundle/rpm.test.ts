@@ -1,6 +1,6 @@
 // Reading rpms: real ones made by rpmbuild, generated ones, and damaged ones.
 import { createReadStream, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { writeRpm } from '../../../../test/support/images/rpm-writer.ts';
 import { inPieces } from '../../../../test/support/images/streams.ts';
@@ -67,14 +67,10 @@ const anyRpm = fc.constantFrom(real, writeRpm(written));
 
 test('an rpm truncated at any position is rejected', async () => {
   await fc.assert(
-    fc.asyncProperty(
-      anyRpm,
-      fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
-      async (rpm, share) => {
-        const cut = rpm.subarray(0, Math.floor(rpm.length * share));
-        await expect(readRpm(inPieces(cut), 'cut.rpm')).rejects.toBeInstanceOf(InvalidArchiveError);
-      },
-    ),
+    fc.property(anyRpm, fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), async (rpm, share) => {
+      const cut = rpm.subarray(0, Math.floor(rpm.length * share));
+      await expect(readRpm(inPieces(cut), 'cut.rpm')).rejects.toBeInstanceOf(InvalidArchiveError);
+    }),
     { numRuns: 300 },
   );
 });
@@ -91,7 +87,7 @@ function headerAt(rpm: Buffer): number {
 
 test('an rpm with one changed byte in header or payload is rejected', async () => {
   await fc.assert(
-    fc.asyncProperty(anyRpm, fc.nat(), fc.integer({ min: 1, max: 255 }), async (rpm, place, change) => {
+    fc.property(anyRpm, fc.nat(), fc.integer({ min: 1, max: 255 }), async (rpm, place, change) => {
       const at = place % rpm.length;
       const damaged = Buffer.from(rpm);
       damaged[at] = (damaged[at] ?? 0) ^ change;
@@ -108,7 +104,7 @@ test('an rpm with one changed byte in header or payload is rejected', async () =
 
 test('random bytes after the magic number cause a single clear error', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array({ maxLength: 600 }), async (bytes) => {
+    fc.property(fc.uint8Array({ maxLength: 600 }), async (bytes) => {
       const begun = Buffer.concat([
         Buffer.from('edabeedb', 'hex'),
         Buffer.alloc(92),

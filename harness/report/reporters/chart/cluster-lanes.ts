@@ -4,7 +4,6 @@ import { datedClusterChanges } from '../../../judge/assembly/cluster-changes.ts'
 import { eventsOfType } from '../../../judge/timeline/scenario-view.ts';
 import type { ClusterChange } from '../../../record/cluster-changes.ts';
 import type { EtcdMemberEvent, PodStateEvent, ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane, LaneSpan } from '../../chart.ts';
 import { describeClusterChange } from '../cluster-change-text.ts';
 import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
@@ -27,7 +26,7 @@ export function clusterChangeLanes(record: ScenarioRecord, axis: TimeAxis): Char
   const changes = record.started.changedByOthers ? datedClusterChanges(record) : [];
   const subjectOf = ({ what, host }: ClusterChange): string =>
     what === 'note' ? 'notes' : `changes of ${host ?? 'the control plane'}`;
-  return [...groupBy(changes, subjectOf)].map(([name, some]) => ({
+  return [...Map.groupBy(changes, subjectOf)].map(([name, some]) => ({
     name,
     spans: some.map((one) => createSpan(axis, one.fromMs, one.atMs, 'info', describeClusterChange(one))),
   }));
@@ -47,7 +46,7 @@ function etcdLeaderChanges(seen: readonly EtcdMemberEvent[]): LaneStateChange[] 
 }
 
 function leaseLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  const leases = groupBy(eventsOfType(events, 'lease'), ({ lease }) => lease);
+  const leases = Map.groupBy(eventsOfType(events, 'lease'), ({ lease }) => lease);
   return [...leases].map(([name, renewals]) => {
     const changes = renewals.flatMap(({ atMs, holder }, index): LaneStateChange[] => {
       const nextMs = renewals[index + 1]?.atMs ?? axis.endMs;
@@ -60,7 +59,7 @@ function leaseLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
 }
 
 function nodeLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  const nodes = groupBy(eventsOfType(events, 'node'), ({ node }) => node);
+  const nodes = Map.groupBy(eventsOfType(events, 'node'), ({ node }) => node);
   return [...nodes].map(([node, conditions]) => {
     const changes = conditions.map(({ atMs, ready, reason = '', deleted }): LaneStateChange => {
       if (deleted) return { atMs };
@@ -73,7 +72,7 @@ function nodeLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
 }
 
 function podLanes({ events, run }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  return [...groupBy(eventsOfType(events, 'pod'), workloadNameOfPod)].map(([owner, pods]) => ({
+  return [...Map.groupBy(eventsOfType(events, 'pod'), workloadNameOfPod)].map(([owner, pods]) => ({
     // A static pod is named after its host, so its lane shows a single pod rather than a group.
     name: run.topology.hosts.some((host) => owner.endsWith(`-${host.name}`)) ? owner : `pods of ${owner}`,
     spans: spansFromStateChanges(axis, podReadinessChanges(pods)),

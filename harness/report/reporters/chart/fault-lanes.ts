@@ -3,7 +3,6 @@ import { describeCommandEnd, drillCommandsOf } from '../../../judge/timeline/dri
 import type { CheckResult } from '../../../judge/result/result.ts';
 import { eventsOfType, faultLifecycles } from '../../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane } from '../../chart.ts';
 import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
 
@@ -43,7 +42,7 @@ export function unmetCheckLanes(checks: readonly CheckResult[], axis: TimeAxis):
 }
 
 export function powerAndSteadyStateLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  const power = groupBy(eventsOfType(events, 'power'), ({ host }) => host);
+  const power = Map.groupBy(eventsOfType(events, 'power'), ({ host }) => host);
   return [
     ...[...power].map(([host, changes]) => ({
       name: `power ${host}`,

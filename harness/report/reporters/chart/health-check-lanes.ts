@@ -2,7 +2,6 @@
 import { healthCheckHistories, statesDuring } from '../../../judge/timeline/health-checks.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { HealthCheckHistory, HealthCheckState } from '../../../record/health-checks.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane, SpanKind } from '../../chart.ts';
 import { type LaneStateChange, spansFromStateChanges, type TimeAxis } from './axis.ts';
 
@@ -17,7 +16,7 @@ const LOOK_OF_SCRIPT: Readonly<Record<HealthCheckState, readonly [SpanKind, stri
 };
 
 export function healthCheckLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  const byProgram = groupBy(healthCheckHistories(record), ({ program }) => program);
+  const byProgram = Map.groupBy(healthCheckHistories(record), ({ program }) => program);
   const scripts = (byProgram.get('keepalived') ?? []).map(({ host, name, changes }) => ({
     name: `${name} on ${host}`,
     spans: spansFromStateChanges(
@@ -32,7 +31,7 @@ export function healthCheckLanes(record: ScenarioRecord, axis: TimeAxis): ChartL
       }),
     ),
   }));
-  const balancers = [...groupBy(byProgram.get('haproxy') ?? [], ({ host }) => host)].map(
+  const balancers = [...Map.groupBy(byProgram.get('haproxy') ?? [], ({ host }) => host)].map(
     ([host, servers]) => {
       const times = new Set(servers.flatMap(({ changes }) => changes.map(({ atMs }) => atMs)));
       const changes = [...times]

@@ -2,7 +2,6 @@
 import { coresUsedByOtherWork } from '../../../judge/timeline/measurement/machine.ts';
 import { eventsOfType } from '../../../judge/timeline/scenario-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { pluralize } from '../../../util/text.ts';
 import type { ChartLane } from '../../chart.ts';
 import { type TimeAxis, createSpan } from './axis.ts';
@@ -17,7 +16,7 @@ export function measurementNoiseLanes(record: ScenarioRecord, axis: TimeAxis): C
 }
 
 function samplerDelayLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  const samplers = groupBy(eventsOfType(events, 'noise'), ({ from }) => from);
+  const samplers = Map.groupBy(eventsOfType(events, 'noise'), ({ from }) => from);
   return [...samplers].map(([from, windows]) => ({
     name: `sampler ${from === undefined ? 'on the observer' : `in ${from}`}`,
     spans: windows.map(({ atMs, windowMs, latenessMsMax, lost }) =>

@@ -7,7 +7,6 @@ import { vipTimelineOf } from '../../../judge/timeline/vip-view.ts';
 import { SIGNIFICANT_OUTAGE_DIFF_MS } from '../../../judge/verdict/violations/violations.ts';
 import type { ProbeDefinition, ScenarioRecord } from '../../../record/events.ts';
 import { API_CLIENT_SERIES_FILTERS, isNodePortClientSeries } from '../../../record/live-state.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTimeRange } from '../../../util/text.ts';
 import type { ChartLane, LaneSpan, SpanKind } from '../../chart.ts';
 import { type TimeAxis, spansFromStateChanges, type LaneStateChange } from './axis.ts';
@@ -38,7 +37,7 @@ export function overviewLanes(record: ScenarioRecord, axis: TimeAxis, details: D
   };
   const api = lane('API', API_CLIENT_SERIES_FILTERS.api);
   const nameOf = ({ name, partOf = name }: ProbeDefinition): string => partOf;
-  const own = groupBy(
+  const own = Map.groupBy(
     probes.filter(({ definition }) => definition.capability === 'own'),
     ({ definition }) => nameOf(definition),
   );

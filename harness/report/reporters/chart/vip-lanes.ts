@@ -3,7 +3,6 @@ import { eventsOfType, vipHostsOf } from '../../../judge/timeline/scenario-view.
 import type { VipHolderPeriod } from '../../../judge/timeline/vip-timeline.ts';
 import { arpTimelineOf, vipTimelineOf } from '../../../judge/timeline/vip-view.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import type { ChartLane } from '../../chart.ts';
 import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
 
@@ -45,7 +44,7 @@ function noVipHolderState({ fromMs: atMs, holders, unmonitored }: VipHolderPerio
 }
 
 function vrrpAdvertLanes({ events }: ScenarioRecord, axis: TimeAxis): ChartLane[] {
-  const senders = groupBy(eventsOfType(events, 'vrrp.advert'), ({ host, source }) => host ?? source);
+  const senders = Map.groupBy(eventsOfType(events, 'vrrp.advert'), ({ host, source }) => host ?? source);
   return [...senders].map(([sender, adverts]) => ({
     name: `adverts from ${sender}`,
     spans: adverts.map(({ atMs, priority }) =>

@@ -10,7 +10,6 @@ import type { SlowSetting, UserFinding } from '../../../judge/result/user-files.
 import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts';
 import { isAboutApplication, isAccepted } from '../../../judge/verdict/violations/violations.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { capitalize } from '../../../util/text.ts';
 import { nameOfCopies } from '../../trend/file-changes.ts';
 import { commandToRerunUndecided } from '../repeat-command.ts';
@@ -26,7 +25,7 @@ type UserFilesOfRun = Pick<RunResultFile, 'userFiles'>;
 
 function placesOf(files: readonly string[], { userFiles }: UserFilesOfRun): FilePlace[] {
   const lineOf = (file = ''): string | undefined => userFiles?.lines?.[file];
-  const copies = groupBy([...new Set(files)], (file) => [file.split('/').at(-1), lineOf(file)].join());
+  const copies = Map.groupBy([...new Set(files)], (file) => [file.split('/').at(-1), lineOf(file)].join());
   return [...copies.values()]
     .slice(0, MAX_PLACES)
     .map((same) => ({ name: nameOfCopies(same), line: lineOf(same[0]) }));
@@ -55,7 +54,7 @@ export function adviceOfFindings(result: RunResultFile): Advice[] {
   const isNamed = ({ files }: UserFinding): boolean =>
     files?.every((file) => /:\d+$/.test(file) && named.includes(file)) === true;
   const open = openFindingsOf(result.userFiles).filter((one) => !isNamed(one));
-  return [...groupBy(open, ({ id }) => id).values()].flatMap((same) =>
+  return [...Map.groupBy(open, ({ id }) => id).values()].flatMap((same) =>
     same.slice(0, 1).map(({ what, consequence, remedy, files, where }) => ({
       why: files ? what : `${where}: ${what}`,
       what: `${capitalize(consequence)}. ${capitalize(remedy)}.`,

@@ -9,7 +9,6 @@ import { provesNothing, type Trial, type ViolationWithScenario } from '../../../
 import { scenarioDisplayName } from '../../../judge/result/result.ts';
 import { isAboutApplication } from '../../../judge/verdict/violations/violations.ts';
 import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { capitalize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import { drillLines } from '../drill-lines.ts';
@@ -190,7 +189,7 @@ export function untriedWeakSpots({ result: { design = [], scenarios }, topology 
           : { kind: 'kill-process', params: { process: 'kube-apiserver', stays: true } };
       return { ...classifyFault({ ...fault, target: host }, topology, []), mainReason };
     });
-  return [...groupBy(fatal, (loss) => failureLabel([loss]))].flatMap(([label, same]): OverviewRow[] => {
+  return [...Map.groupBy(fatal, (loss) => failureLabel([loss]))].flatMap(([label, same]): OverviewRow[] => {
     const isShown = same.some(({ event, hosts }) =>
       shown.some((one) => one.event === event && one.hosts.join() === hosts.join()),
     );

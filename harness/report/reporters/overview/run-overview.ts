@@ -5,7 +5,6 @@ import { describeCommandEnd } from '../../../judge/timeline/drill-view.ts';
 import { hasOutage } from '../../../judge/account/losses.ts';
 import type { Trial } from '../../../judge/account/trials.ts';
 import { exitCodeOf } from '../../../judge/result/result.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatIsoToMinute, pluralize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
 import {
@@ -145,7 +144,7 @@ function groupsByCause(
   } = facts;
   if (facts.isAboutApplication) return [{ causes: [], rows: trials.map(rowOf) }];
   const named = new Set([action.cause]);
-  const groups = [...groupBy(trials, ({ violations }) => String(violations[0]?.causes)).values()];
+  const groups = [...Map.groupBy(trials, ({ violations }) => String(violations[0]?.causes)).values()];
   return groups.map((same) => {
     const ids = same[0]?.violations[0]?.causes ?? [];
     const causes = (result.causes ?? []).filter(({ name }) => ids.includes(name) && !named.has(name));

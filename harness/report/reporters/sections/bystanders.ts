@@ -5,7 +5,6 @@ import { bystanderText, byWorstBystander } from '../../../judge/timeline/bystand
 import { workloadLossText, worstLossFirst } from '../../../judge/timeline/bystanders/losses.ts';
 import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { describeGap } from '../../../judge/timeline/heartbeats.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatRoundedTime } from '../../../util/text.ts';
 import { type ReportBlock, factsBlock } from './blocks.ts';
 import { scenarioTitle } from '../digest.ts';
@@ -36,7 +35,7 @@ export function bystanderFacts(
     const all = results
       .flatMap((result) => (of(result) ?? []).map((one) => ({ ...one, result })))
       .sort(order);
-    const found = [...groupBy(all, ({ workload }) => workload).values()].flatMap(([worst, ...others]) =>
+    const found = [...Map.groupBy(all, ({ workload }) => workload).values()].flatMap(([worst, ...others]) =>
       worst
         ? `${text(worst)}${where(worst.result)}${others.length > 0 ? ` and ${others.length} more` : ''}`
         : [],

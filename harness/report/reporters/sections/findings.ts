@@ -1,7 +1,6 @@
 // Collects the observations of all scenarios (`findings` in result.json) for the summary of a report.
 import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { byWorstVerdict } from '../../../judge/result/verdict.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { scenarioTitle } from '../digest.ts';
 import { type ReportBlock, sectionBlock } from './blocks.ts';
 
@@ -20,7 +19,7 @@ export function observationsSection(
     const notShared = result.findings.filter((finding) => !shared.includes(finding));
     return notShared.map((finding, rank) => ({ rank, finding, name: scenarioTitle(result) }));
   });
-  const equal = groupBy(
+  const equal = Map.groupBy(
     own.toSorted((one, other) => one.rank - other.rank),
     ({ finding }) => finding,
   );

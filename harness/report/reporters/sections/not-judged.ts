@@ -2,7 +2,6 @@
 import { costOf } from '../../../judge/account/failures.ts';
 import type { UnjudgedSubject } from '../../../judge/result/promises.ts';
 import type { ScenarioResult } from '../../../judge/result/result.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { formatNameList } from '../../../util/text.ts';
 import { scenarioTitle, describeNotJudged } from '../digest.ts';
 import { describeLoss } from '../overview/words.ts';
@@ -11,7 +10,7 @@ import { type ReportBlock, factsBlock } from './blocks.ts';
 /** Returns one line for each subject that was not judged, with the reason from the first scenario that skipped it. */
 export function notJudgedFacts(results: readonly ScenarioResult[]): ReportBlock {
   const all = subjectsUnjudgedInRun(results);
-  const lines = [...groupBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
+  const lines = [...Map.groupBy(all, ({ what }) => what).values()].flatMap(([first, ...others]) => {
     if (!first) return [];
     const more = others.length === 0 ? '' : ` and ${others.length} more`;
     const where = results.length === 1 ? '' : ` in ${scenarioTitle(first.result)}${more}`;
@@ -23,7 +22,7 @@ export function notJudgedFacts(results: readonly ScenarioResult[]): ReportBlock 
 /** Returns one line for each way in which a fault differed from what its scenario asked for. */
 export function caveatFacts(results: readonly ScenarioResult[]): ReportBlock {
   const all = results.flatMap((result) => (result.caveats ?? []).map((text) => ({ result, text })));
-  const lines = [...groupBy(all, ({ text }) => text)].map(([text, [first, ...others]]) => {
+  const lines = [...Map.groupBy(all, ({ text }) => text)].map(([text, [first, ...others]]) => {
     const more = others.length === 0 ? '' : ` and ${others.length} more`;
     return first && results.length > 1 ? `${scenarioTitle(first.result)}${more}: ${text}` : text;
   });

@@ -5,7 +5,6 @@ import type { PromiseResult } from '../../../judge/result/promises.ts';
 import type { ScenarioResult } from '../../../judge/result/result.ts';
 import { isAboutApplication } from '../../../judge/verdict/violations/violations.ts';
 import { formatExactSeconds, sumOfTermsMs, describeTerms } from '../../../model/time-limit.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import {
   describeViolationAcceptance,
   causeTitles,
@@ -36,7 +35,7 @@ export function limitTermsTable(result: ScenarioResult): ReportBlock {
   });
   return tableBlock(
     ['probes', 'phase', 'promise', 'terms'],
-    [...groupBy(rows, ({ cells }) => cells.join()).values()].map((same) => [
+    [...Map.groupBy(rows, ({ cells }) => cells.join()).values()].map((same) => [
       [...new Set(same.map(({ probe }) => probe))].join(', '),
       ...(same[0]?.cells ?? []),
     ]),

@@ -1,7 +1,6 @@
 // Builds the table of the steps of a change, with the outages in each step. An outage belongs to the step in which it began.
 import type { OutageResult, ScenarioResult } from '../../../judge/result/result.ts';
 import { partialFailureShare } from '../../../judge/timeline/outages.ts';
-import { groupBy } from '../../../util/grouped.ts';
 import { pluralize, formatRoundedTimeRange, formatRoundedTime } from '../../../util/text.ts';
 import { type ReportBlock, paragraphBlock, tableBlock } from './blocks.ts';
 import { findClientInterruptions } from './interruptions.ts';
@@ -62,7 +61,7 @@ function stepTable(result: ScenarioResult, steps: readonly ReportedChangeStep[])
       const noticedMs = startMs + IN_FLIGHT_REQUEST_MARGIN_MS;
       return noticedMs >= fromMs && noticedMs < untilMs;
     });
-    const costs = [...groupBy(own, ({ kind }) => kind)].map(([kind, some]) =>
+    const costs = [...Map.groupBy(own, ({ kind }) => kind)].map(([kind, some]) =>
       describeOutagesInStep(kind, some),
     );
     const duration = toMs === undefined ? '–' : formatRoundedTime(toMs - fromMs);

@@ -9,7 +9,6 @@ import { listTopologies } from '../../../../harness/config/read-topology.ts';
 import { DEFAULT_ETCD_TIMES } from '../../../../harness/domain/facts.ts';
 import { KUBE_VIP_IMAGE, DEFAULT_KUBE_VIP_TIMES } from '../../../../harness/domain/kube-vip.ts';
 import { kubeVipSchema, topologySchema, upgradeSchema } from '../../../../harness/domain/topology/schema.ts';
-import { groupBy } from '../../../../harness/util/grouped.ts';
 import { code, expectPage, table } from '../../../support/generated-page.ts';
 import { ROOT } from '../../../support/manual.ts';
 import { keysOf, type SchemaKey } from '../../../support/schema-keys.ts';
@@ -212,7 +211,7 @@ test('docs/topology-reference.md has every key and built-in topology', async () 
   expect(Object.keys(KEYS).toSorted()).toEqual(keys.map(({ path }) => path).toSorted());
   expect(Object.keys(TOPOLOGIES)).toEqual(listTopologies());
   const head = ['key', 'type', 'meaning', 'default'];
-  const nested = groupBy(
+  const nested = Map.groupBy(
     keys.filter(({ path }) => path.includes('.')),
     ({ path }) => path.replace(/[.[].*/, ''),
   );
