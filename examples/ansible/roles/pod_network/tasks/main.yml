@@ -1,3 +1,5 @@
+# The addresses that were given out must stay on the disk. Otherwise other pods get them right after a boot, while kube-proxy still sends
+# clients there, and a client that keeps its connection stays with the wrong pod.
 - name: Connect the pods of this node to a bridge
   ansible.builtin.template:
     src: bridge.conflist.j2
