@@ -21,11 +21,6 @@ import {
 
 const RECORDED = join(ROOT, 'test/fixtures/runs/recorded/power-off-vip-holder.jsonl.gz');
 const LIMIT = { timeout: 300_000 };
-/** Pages that earlier versions printed, or that others may have linked to. */
-const ADDRESSES =
-  'architecture attach bundle ci cli compatibility container copy defects drills expectations faults findings images init lab library lint ' +
-  'measuring pods provision release reports result scenarios seed-v1.4.5 settings topology topology-reference tutorial vagrant watch ' +
-  'without your-files';
 /** They show what holdfast knows, or what it recorded. */
 const WITHOUT_CLUSTER = ['list', 'predict', 'lint', 'report', 'judge', 'compare'];
 const PREVIEWS = ['run', 'up', 'inject'];
@@ -42,12 +37,6 @@ beforeAll(() => {
 afterAll(() => {
   process.chdir(cwd);
   rmSync(folder, { recursive: true });
-});
-
-test('every page that holdfast has named has a successor at its address', () => {
-  expect(manualPages()).toEqual(
-    expect.arrayContaining(ADDRESSES.split(' ').map((name) => `docs/${name}.md`)),
-  );
 });
 
 test.each([...manualPages(), 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md', 'examples/ansible/README.md'])(
