@@ -18,8 +18,8 @@ if (process.env.HOLDFAST_TEST_SEED === 'new') {
 /** The compiled import of scenarios lists their files, and would be outdated when one is added. */
 const uncachedScenarios: Plugin = {
   name: 'uncached-scenarios',
-  configureVitest({ experimental_defineCacheKeyGenerator: defineCacheKey }) {
-    defineCacheKey(({ id }) => (id.endsWith('/scenario/files.ts') ? false : undefined));
+  configureVitest({ defineCacheKeyGenerator }) {
+    defineCacheKeyGenerator(({ id }) => (id.endsWith('/scenario/files.ts') ? false : undefined));
   },
 };
 
@@ -97,7 +97,7 @@ export default defineConfig({
   test: {
     // One more than there are cores, because many tests wait for processes that they started.
     maxWorkers: availableParallelism() + 1,
-    experimental: { fsModuleCache: true },
+    fsModuleCache: true,
     tags: [
       {
         name: 'night',

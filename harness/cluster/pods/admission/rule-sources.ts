@@ -185,7 +185,7 @@ function policyRules(
   binding: k8s.V1ValidatingAdmissionPolicyBinding,
   policies: readonly k8s.V1ValidatingAdmissionPolicy[],
 ): readonly AdmissionRule[] {
-  const { policyName = '', validationActions = [], matchResources = {} } = binding.spec ?? {};
+  const { policyName, validationActions, matchResources = {} } = binding.spec;
   const policy = policies.find(({ metadata }) => metadata?.name === policyName);
   const { resourceRules: rules = [], ...scope } = policy?.spec?.matchConstraints ?? {};
   if (!policy || !validationActions.includes('Deny') || !interceptsPodCreation({ rules })) return [];
