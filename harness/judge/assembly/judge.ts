@@ -15,7 +15,6 @@ import { accountOfImpact } from '../account/account.ts';
 import { summarizeWrites } from '../timeline/ledger.ts';
 import { limitFieldsOf } from '../promise/limits-in-force.ts';
 import {
-  type CheckResult,
   countsTowardsVerdict,
   type FaultResult,
   RESULT_SCHEMA_VERSION,

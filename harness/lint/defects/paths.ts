@@ -119,8 +119,7 @@ function describeBlockedPath(
       return describeBlockedPodPath(all, to, target);
     case 'etcd-client':
       return {
-        ...tcp,
-        id: 'path-to-etcd',
+        ...{ id: 'path-to-etcd', ...tcp },
         what: `the apiserver on ${all} cannot reach the etcd member on ${to}`,
         consequence: 'it has one member fewer to fall back on',
       };

@@ -1,6 +1,6 @@
 // Checks the settings of kubeadm, k3s, RKE2 and Talos that affect availability. It finds the same defects as on a running cluster, but
 // before the cluster is built.
-import { isIP } from 'node:net';
+import ipaddr from 'ipaddr.js';
 import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
@@ -92,7 +92,7 @@ function lintInstaller(
   ];
   const { address = '' } = one.endpoint ?? {};
   const isUnknownName =
-    /^[a-z]/i.test(address) && !isIP(address) && ![...vips, 'localhost'].includes(address);
+    /^[a-z]/i.test(address) && !ipaddr.isValid(address) && ![...vips, 'localhost'].includes(address);
   const isPinned = findings.some(({ id }) => id === 'pinned-to-one-apiserver');
   return {
     findings: findings.map((finding) => ({ ...finding, where: file })),

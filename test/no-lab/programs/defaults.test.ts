@@ -49,7 +49,13 @@ test('judge applies the limits of the repository, from any of its folders', () =
     status: 1,
     output: expect.stringContaining('settings: ../../holdfast.yaml'),
   });
-  expect(holdfast(`judge ${RUN} --settings /dev/null`).status).toBe(0);
+  write({ 'holdfast.yaml': 'limits: { api-access outage: 2m }' });
+  expect(holdfast(`judge ${RUN}`).status).toBe(0);
+  const { status, output } = holdfast(`judge ${RUN} --settings /dev/null`);
+  expect([status, output], 'the default limit applies').toEqual([
+    1,
+    expect.stringContaining('limits-kept: fail'),
+  ]);
 });
 
 test('the limits beside a topology apply, also in the library, and a second file is refused', async () => {

@@ -52,5 +52,7 @@ test('the drills of the example can run', () => {
   const scenarios = drills.map(({ scenario }) => scenario);
   const { status, stdout, stderr } = run(...scenarios, '--topology', drills[0]?.topology ?? '', '--dry-run');
   expect(status, stderr).toBe(0);
-  expect(stdout).toMatch(/^lose-two +power-off on cp-2, cp-3\nreplace-two +destroy-host/m);
+  expect(stdout).toMatch(
+    /^lose-two +power-off on cp-2, cp-3\nreplace-one +destroy-host.*\nreplace-two +destroy-host/m,
+  );
 });
