@@ -113,7 +113,7 @@ function outcomeOfSet(
   }
   const api = worstImpact(clientsOfColumn('api', clients, result));
   if (api?.outcome === 'lost') return { outcome: 'expected', because: explainLossOfApi(record, faults) };
-  const excess = describeLossBeyondHosts(set, faults);
+  const excess = describeLossBeyondHosts(set);
   if (excess !== undefined) return { outcome: 'weakness', because: excess, isBeyondHosts: true };
   // The workload affects the outcome only if it was lost until the repair.
   const lost = clients.find(

@@ -14,9 +14,11 @@ const DETAILS: ReadonlySet<string> = new Set(['connectMs', 'tlsMs', 'firstByteMs
 export function journalOf(run: RunRecord, record: ScenarioRecord): readonly JournalEvent[] {
   const { started, events, finished, logs } = record;
   if (!finished) throw new HoldfastError(`${started.scenario} did not finish`);
+  const plan = [started.scenario];
   const whole: readonly JournalEvent[] = [
-    { ...run.run, plan: [started.scenario] },
-    ...run.events.filter(({ type }) => type === 'lab.ready' || type === 'cluster.surveyed'),
+    { ...run.run, plan },
+    ...run.events.flatMap((event) => (event.type === 'lab.ready' ? { ...event, plan } : [])),
+    ...run.events.filter(({ type }) => type === 'cluster.linted' || type === 'cluster.surveyed'),
     ...[started, ...events, finished, ...(logs ? [logs] : [])],
     ...run.events.filter(({ type }) => type === 'run.finished'),
   ];
