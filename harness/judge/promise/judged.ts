@@ -86,7 +86,8 @@ function discountBaselineFailures(
     return { ...promiseVerdict, verdict: undefined };
   }
   if (index === 0 && promiseVerdict.verdict === 'fail') return { ...promiseVerdict, verdict: 'invalid' };
-  if (index !== 1 || !open) return promiseVerdict;
+  const wasServedSince = parts.slice(1, index).some(({ samples }) => samples.some(({ ok }) => ok));
+  if (index === 0 || !open || wasServedSince) return promiseVerdict;
   const text = `${definition.name} was already down ${formatVerdictTime(phase.untilMs - open.startMs)} before the fault`;
   return { ...promiseVerdict, verdict: 'invalid', text, reason: undefined };
 }

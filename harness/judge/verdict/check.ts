@@ -65,7 +65,7 @@ export function withDetails(main: string | Explanation, ...details: readonly str
 /** A sentence for each of the first few findings; the first is the reason. @param findings without full stops */
 export function listing(findings: readonly string[]): Explanation {
   const reason = findings.length > 1 ? joinAsSentences(findings.slice(0, 1)) : undefined;
-  return { explanation: joinAsSentences(findings), reason };
+  return { explanation: joinAsSentences([...new Set(findings)]), reason };
 }
 
 /**
