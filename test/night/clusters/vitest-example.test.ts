@@ -80,7 +80,7 @@ afterAll(() => {
 test('the example has correct types', () => {
   const compilerOptions = { module: 'nodenext', strict: true, noEmit: true, skipLibCheck: true };
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions, files: ['shop.test.ts'] }));
-  execFileSync(join(CHECKOUT, 'node_modules/@typescript/native/bin/tsc'), ['--project', project], {
+  execFileSync(join(CHECKOUT, 'node_modules/typescript/bin/tsc'), ['--project', project], {
     stdio: 'inherit',
   });
 });

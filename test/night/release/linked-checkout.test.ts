@@ -23,7 +23,7 @@ test('npm install <path of a checkout> gives the types of the library', { timeou
   writeFileSync(join(project, 'package.json'), '{}');
   await run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', copy], { cwd: project });
   writeFileSync(join(project, 'own.ts'), "import { scenario } from 'holdfast';\nvoid scenario;\n");
-  const compiler = join(CHECKOUT, 'node_modules/@typescript/native/bin/tsc');
+  const compiler = join(CHECKOUT, 'node_modules/typescript/bin/tsc');
   const options = ['--module', 'nodenext', '--strict', '--noEmit', '--listFiles', 'own.ts'];
   const { stdout } = await run(process.execPath, [compiler, ...options], { cwd: project });
   expect(stdout).toContain('/dist/types/harness/index.d.ts');

@@ -13,9 +13,7 @@ import { documentedProgram } from '../../support/documented-program.ts';
 import { installPackage } from '../../support/npm-package.ts';
 
 const CHECKOUT = join(import.meta.dirname, '../../..');
-const [TSC_6, TSC_7] = ['typescript', '@typescript/native'].map((name) =>
-  join(CHECKOUT, 'node_modules', name, 'bin/tsc'),
-) as [string, string];
+const TSC = join(CHECKOUT, 'node_modules/typescript/bin/tsc');
 const RECORDED = join(
   import.meta.dirname,
   '../../fixtures/runs/recorded/power-off-vip-holder-all-series.jsonl.gz',
@@ -56,7 +54,7 @@ test('scenarios of the user can be written with types, and run', async () => {
   await writeFile(join(folder, 'chaos/types.ts'), types);
   const compilerOptions = { module: 'nodenext', strict: true, noEmit: true };
   await writeFile(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['chaos'] }));
-  await run(TSC_6, '--project', '.');
+  await run(TSC, '--project', '.');
 }, 180_000);
 
 test.runIf(process.getuid?.() === 0)(
@@ -140,7 +138,7 @@ test('the program in docs/library.md has correct types, and reports a wrong name
   const compilerOptions = { module: 'nodenext', strict: true, noEmit: true, checkJs: true };
   const config = { compilerOptions, files: ['program.js'] };
   await writeFile(join(folder, 'tsconfig.program.json'), JSON.stringify(config));
-  await run(TSC_7, '--project', 'tsconfig.program.json');
+  await run(TSC, '--project', 'tsconfig.program.json');
   const { status, stdout, stderr } = spawnSync(process.execPath, ['program.js'], {
     cwd: folder,
     encoding: 'utf8',
