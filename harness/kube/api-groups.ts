@@ -10,7 +10,6 @@ export {
   createConfiguration,
   DiscoveryV1Api,
   ResponseContext,
-  SelfDecodingBody,
   ServerConfiguration,
   wrapHttpLibrary,
 } from '@kubernetes/client-node';

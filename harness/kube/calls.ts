@@ -69,7 +69,11 @@ export async function callTypedApi<T>(
       const json = request.getBody();
       const body = typeof json === 'string' ? (JSON.parse(json) as object) : undefined;
       const text = await requestOrThrow(api, request.getHttpMethod(), `${pathname}${search}`, body);
-      const content = new library.SelfDecodingBody(Promise.resolve(Buffer.from(text)));
+      const content = {
+        text: () => Promise.resolve(text),
+        binary: () => Promise.resolve(Buffer.from(text)),
+        stream: () => null,
+      };
       return new library.ResponseContext(200, { 'content-type': 'application/json' }, content);
     },
   });

@@ -77,7 +77,7 @@ export class FoldingJournal implements JournalWriter {
     this.#heartbeats.clear();
   }
 
-  /** Of the heartbeats that come in time, only the first and the last are needed. */
+  /** Writes a node's first heartbeat and its late ones at once. Otherwise, it keeps only the newest until the next flush. */
   #addHeartbeat(event: HeartbeatEvent): void {
     this.#heartbeats.delete(event.node);
     if (event.gapMs === undefined || isLateHeartbeat(event)) this.#journal.append(event);

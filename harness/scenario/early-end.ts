@@ -3,7 +3,7 @@ import type { Description } from '../domain/description.ts';
 import { findCertainFailure, hasUndecidedOutage } from '../judge/assembly/certain-failure.ts';
 import { MAX_RETURN_MS } from '../judge/verdict/checks/outages-ended.ts';
 import { limitsInForce } from '../judge/promise/limits-in-force.ts';
-import { outageLimitMs, parseLimit } from '../judge/promise/limits.ts';
+import { apiWriteLimitMs, parseLimit } from '../judge/promise/limits.ts';
 import type { ScenarioRecord } from '../record/events.ts';
 import { fileSizeBytes, JournalReader, requireRunStarted } from '../record/journal.ts';
 import { ScenarioSplitter } from '../record/scenario-splitter.ts';
@@ -64,7 +64,7 @@ export function apiLimitInForceMs({
   recordSoFar,
 }: Pick<ExecuteScenarioOptions, 'recordSoFar'>): number | undefined {
   const record = recordSoFar?.();
-  return record && outageLimitMs(limitsInForce(record), { name: 'api-write', capability: 'api-write' });
+  return record && apiWriteLimitMs(limitsInForce(record));
 }
 
 /** Waits until each client that still fails has recovered, or has broken its limit. A timeout does not throw. */

@@ -122,27 +122,30 @@ export function defaultLimitFor(
   limits: readonly string[],
   scenario?: string,
 ): string | undefined {
-  const isSet = limits
-    .map(parseLimit)
-    .some(
-      ({ subject, kind, scenarios = ['*'] }) =>
-        subject === API_ACCESS_SUBJECT &&
-        kind === 'outage' &&
-        scenarios.some((name) => name === SINGLE_FAILURES || matchesWildcard(scenario ?? '', name)),
-    );
+  const isSet = limitsForSingleFailure(limits, scenario).some(limitsApiOutage);
   return isSet || hasOwnDesign(topology) ? undefined : DEFAULT_LIMIT;
 }
 
 /** Returns how long a single failure may take the API away, by the user's limits or else the default. */
-export function singleFailureLimitMs(limits: readonly string[], scenario = ''): number {
-  const applying = limits
+export function singleFailureLimitMs(limits: readonly string[]): number {
+  const own = limitsForSingleFailure(limits);
+  return apiWriteLimitMs(own.some(limitsApiOutage) ? own : [...own, parseLimit(DEFAULT_LIMIT)]) ?? Infinity;
+}
+
+export function apiWriteLimitMs(limits: readonly UserLimit[]): number | undefined {
+  return outageLimitMs(limits, { name: 'api-write', capability: 'api-write' });
+}
+
+function limitsForSingleFailure(limits: readonly string[], scenario = ''): readonly UserLimit[] {
+  return limits
     .map(parseLimit)
     .filter(({ scenarios = ['*'] }) =>
       scenarios.some((name) => name === SINGLE_FAILURES || matchesWildcard(scenario, name)),
     );
-  const hasOwn = applying.some(({ subject, kind }) => subject === API_ACCESS_SUBJECT && kind === 'outage');
-  const all = hasOwn ? applying : [...applying, parseLimit(DEFAULT_LIMIT)];
-  return outageLimitMs(all, { name: 'api-write', capability: 'api-write' }) ?? Infinity;
+}
+
+function limitsApiOutage({ subject, kind }: UserLimit): boolean {
+  return subject === API_ACCESS_SUBJECT && kind === 'outage';
 }
 
 /** The checks of a watch that has limits. */

@@ -112,7 +112,7 @@ function apiOutageSpans(record: ScenarioRecord): Span[] {
   return (series?.streaks ?? []).map(({ startMs, endMs = Infinity }) => ({ fromMs: startMs, toMs: endMs }));
 }
 
-/** A node that was down already, or that somebody has drained or removed, may be silent. */
+/** A node may be silent if it was already down, drained or removed. */
 function isExpectedToReport(record: ScenarioRecord, node: string, { fromMs, toMs }: Span): boolean {
   const states = eventsOfType(record.events, 'node').filter((one) => one.node === node && one.atMs <= toMs);
   const before = states.findLast(({ atMs }) => atMs <= fromMs) ?? states[0];

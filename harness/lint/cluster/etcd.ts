@@ -88,7 +88,7 @@ function etcdAlarmFinding({ alarm, host }: EtcdStatus['alarms'][number]): LintFi
   };
 }
 
-/** Nobody chooses so little on purpose: it is a wrong unit or a lost digit. */
+/** Such a small quota usually comes from a wrong unit or a lost digit. */
 function lintQuota(members: readonly EtcdMemberState[]): readonly LintFinding[] {
   const small = members.filter(({ quotaBytes = Infinity }) => quotaBytes < DEFAULT_QUOTA_BYTES / 4);
   return small.slice(0, 1).map(({ quotaBytes = 0 }) => ({

@@ -97,6 +97,17 @@ function shouldReportBlockedPath(
   return holder !== undefined || reachesAnother;
 }
 
+function describeLostLargePackets(all: string, from: string, to: string): Omit<Defect, 'severity' | 'where'> {
+  return {
+    id: 'path-loses-large-packets',
+    what: `large packets between ${all} and ${to} are lost`,
+    consequence: 'connections may open and then hang',
+    proof: `small pings from ${from} are answered, those of full size are not`,
+    remedy: 'give these hosts the MTU that the network between them carries',
+    shows: { when: 'takeover', hosts: [to] },
+  };
+}
+
 function describeBlockedPath(
   inspected: InspectedCluster,
   { kind, from, to, target }: NetworkPath,
@@ -119,7 +130,8 @@ function describeBlockedPath(
       return describeBlockedPodPath(all, to, target);
     case 'etcd-client':
       return {
-        ...{ id: 'path-to-etcd', ...tcp },
+        ...tcp,
+        id: 'path-to-etcd',
         what: `the apiserver on ${all} cannot reach the etcd member on ${to}`,
         consequence: 'it has one member fewer to fall back on',
       };
@@ -148,14 +160,7 @@ function describeBlockedPath(
         shows: { when: 'takeover', hosts: senders },
       };
     case 'large-packets':
-      return {
-        id: 'path-loses-large-packets',
-        what: `large packets between ${all} and ${to} are lost`,
-        consequence: 'connections may open and then hang',
-        proof: `small pings from ${from} are answered, those of full size are not`,
-        remedy: 'give these hosts the MTU that the network between them carries',
-        shows: { when: 'takeover', hosts: [to] },
-      };
+      return describeLostLargePackets(all, from, to);
   }
 }
 
