@@ -6,6 +6,7 @@ import { BAD_RUNS } from '../../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun, MOMENTS, NODES, SUCCESSOR } from '../../../../test/fixtures/runs/good-run.ts';
 import { reportOf, reportOfText } from '../../../../test/fixtures/runs/record-of.ts';
 import { allTrials, worstOfEachFailure } from '../../../judge/account/trials.ts';
+import { DEFAULT_LIMIT } from '../../../judge/promise/limits.ts';
 import type { ScenarioResult } from '../../../judge/result/result.ts';
 import type { JournalEvent } from '../../../record/events.ts';
 import type { RunReport } from '../../report.ts';
@@ -51,6 +52,21 @@ describe('a failure', () => {
       4_000,
       -3,
     );
+  });
+
+  test('has the default limit of the API beside a limit on another client, and is not told that it is its own', () => {
+    const rowWith = (limit: string): string[] =>
+      textOf(
+        resultsOf(
+          changed('scenario.started', (event) => ({
+            ...event,
+            limits: [limit, DEFAULT_LIMIT],
+            hasDefaultLimit: true,
+          })),
+        ),
+      );
+    expect(rowWith('dns outage 5m')).toEqual([expect.stringContaining('; the design allows 4.1 s')]);
+    expect(rowWith('api outage 9s')).toEqual([expect.stringContaining('; your limit is 9')]);
   });
 
   test('is unclear if the fault was healed before the API could be expected back', () => {

@@ -6,6 +6,7 @@ import { violationSubjectName } from '../../../judge/timeline/clients.ts';
 import { classifyFault, failureLabel } from '../../../judge/timeline/fault-labels.ts';
 import { hasOutage, type Loss, lossOf, shownLengthMs, neededRepair } from '../../../judge/account/losses.ts';
 import { provesNothing, type Trial, type ViolationWithScenario } from '../../../judge/account/trials.ts';
+import { DEFAULT_LIMIT, parseLimit } from '../../../judge/promise/limits.ts';
 import { scenarioDisplayName } from '../../../judge/result/result.ts';
 import { isAboutApplication } from '../../../judge/verdict/violations/violations.ts';
 import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
@@ -81,7 +82,7 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
     const isDefault =
       scenario.hasDefaultLimit &&
       API_ACCESS_CAPABILITIES.has(client.capability) &&
-      scenario.limits?.length === 1;
+      userLimitMs === parseLimit(DEFAULT_LIMIT).value;
     // The design's promise says more about an outage that kept the default.
     if (!isDefault || isUsersBroken)
       return {
