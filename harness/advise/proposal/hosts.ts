@@ -41,7 +41,8 @@ export function hostsOfInventory(
     const { name, variables, groups } = host;
     const parts = partOfHost(host);
     const given = variables['ansible_host'] ?? variables['ansible_ssh_host'];
-    const target = typeof given === 'string' ? given : name;
+    // SSH takes a user before the host.
+    const target = (typeof given === 'string' ? given : name).replace(/^[\w.-]+@/, '');
     const machine = machines.find(
       (one) => one.name === name || one.hostname === name || one.addresses.includes(target),
     );

@@ -64,14 +64,16 @@ export const isSample = (inventory: Inventory): boolean => SAMPLE_PATTERN.test(n
 const mastersOf = ({ hosts }: Inventory): readonly InventoryHost[] =>
   hosts.filter((host) => partOfHost(host).includes('master'));
 
-/** Only an executable script is an inventory, and a list in YAML is a playbook. */
+/** Only an executable script is an inventory, and a list in YAML is a playbook. A large executable is a program, such as terraform-inventory. */
 export function findInventoryPaths(tree: SourceTree): readonly string[] {
-  const looksRight = (path: string): boolean =>
-    tree.entry(path).isOversized === true ||
-    (/\.(py|sh)$/.test(path)
-      ? tree.entry(path).isExecutable === true && tree.code(path).includes('--list')
+  const looksRight = (path: string): boolean => {
+    const { isOversized, isExecutable = false } = tree.entry(path);
+    if (isOversized) return !isExecutable;
+    return /\.(py|sh)$/.test(path)
+      ? isExecutable && tree.code(path).includes('--list')
       : !/^- /m.test(tree.code(path)) &&
-        !/^\s*(127\.0\.0\.1|[\d.]+)\s+[a-z][\w.-]*(\s+[a-z][\w.-]*)*\s*$/im.test(tree.code(path)));
+          !/^\s*(127\.0\.0\.1|[\d.]+)\s+[a-z][\w.-]*(\s+[a-z][\w.-]*)*\s*$/im.test(tree.code(path));
+  };
   const hasHosts = (path: string): boolean =>
     /^[^#\n]*\bansible_(ssh_)?host\s*[=:]/m.test(tree.code(path)) && !/\.(sh|py)$|Vagrantfile/.test(path);
   return tree.allPaths

@@ -15,7 +15,7 @@ function init(files: Files, ...words: readonly string[]) {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, name), content);
+    writeFileSync(join(folder, name), content, { mode: name.startsWith('bin/') ? 0o755 : 0o644 });
   }
   const command = [join(import.meta.dirname, '../../../bin/holdfast.mjs'), 'init', ...words];
   const { status, stdout, stderr } = spawnSync('node', command, { cwd: folder, encoding: 'utf8' });
@@ -59,6 +59,16 @@ test('Ansible decides on the hosts and their variables, however the files were s
     Buffer.from(`\uFEFF${one.replaceAll('\n', '\r\n')}`, 'utf16le'),
   ]);
   expect(init(Object.fromEntries(saved)).text).toBe(text);
+});
+
+test('a host may have its user before it, and a program is no inventory', () => {
+  const { lab } = init({
+    ...ANSIBLE,
+    'inventory/workers.ini': '[workers]\nubuntu@10.1.0.21\n',
+    'bin/terraform-inventory': Buffer.alloc(2 ** 21),
+  });
+  expect(lab.hosts).toHaveLength(3);
+  expect(lab.hosts[2]).toMatchObject({ address: '10.1.0.21' });
 });
 
 test('ansible.cfg may name several sources, and what Git ignores or the environment gives is passed', () => {
