@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { loadTopology } from '../config/read-topology.ts';
@@ -29,6 +29,7 @@ async function eventsOf(
   definition: ScenarioDefinition,
   durationMs?: number,
   lab: FakeLab = fakeLab(topology),
+  ask = (): Promise<void> => Promise.resolve(),
 ): Promise<readonly JournalEvent[]> {
   lab.observer.when('sh -c', {});
   const events: JournalEvent[] = [];
@@ -47,7 +48,7 @@ async function eventsOf(
     signal: new AbortController().signal,
     measuring: { live: new LiveState() },
   };
-  const survivor = { ask: () => Promise.resolve() };
+  const survivor = { ask };
   await new ScenarioBodyRunner(
     options as ExecuteScenarioOptions,
     { topology } as Cluster,
@@ -143,6 +144,32 @@ describe('before a fault is healed', () => {
       { type: 'fault.remained', evidence: [{ holds: true }] },
       { type: 'fault.healed' },
     ]);
+  });
+
+  test('a fault that began during its waits gets the same waits', async () => {
+    const [done, secondFault] = [[] as string[], Promise.withResolvers<void>()];
+    const definition = scenario({
+      hypothesis: '',
+      faults: {
+        first: { fault: 'power-off', target: 'master2' },
+        second: { fault: 'power-off', target: 'node1' },
+      },
+      async body({ inject }) {
+        const first = await inject('first');
+        done.push('healing');
+        const healed = first.heal();
+        await vi.waitUntil(() => done.at(-1) === 'asked');
+        await inject('second');
+        done.push('second');
+        secondFault.resolve();
+        await healed;
+        done.push('healed');
+      },
+    });
+    await eventsOf(definition, undefined, undefined, async () => {
+      if (done[done.push('asked') - 2] === 'healing') await secondFault.promise;
+    });
+    expect(done.join(' ')).toContain('second asked healed');
   });
 
   test('a host that was switched on meanwhile is noticed', async () => {

@@ -37,6 +37,7 @@ export class ScenarioBodyRunner {
   readonly #failoverTester: FailoverTester;
   /** Set once the body has read `durationMs`. Such a body decides for itself what --for means. */
   #ownsDuration = false;
+  #injectionCount = 0;
 
   constructor(
     options: ExecuteScenarioOptions,
@@ -81,9 +82,13 @@ export class ScenarioBodyRunner {
    */
   async #holdUntilHealable(faults: readonly TrackedInjection[]): Promise<void> {
     await sleepFor(this.#remainingFaultMs(faults) ?? 0, this.#options.signal);
-    await this.#waitForOutageToEnd(createCertainFailureTest(this.#options));
-    await this.#failoverTester.ask();
-    await waitForHeartbeats(this.#options);
+    // A fault that begins meanwhile needs its time too, because any healing ends the phase in which it is judged.
+    for (let known = -1; known < this.#injectionCount;) {
+      known = this.#injectionCount;
+      await this.#waitForOutageToEnd(createCertainFailureTest(this.#options));
+      await this.#failoverTester.ask();
+      await waitForHeartbeats(this.#options);
+    }
     await Promise.all(faults.map((fault) => this.#injections.confirm(fault)));
   }
 
@@ -196,6 +201,7 @@ export class ScenarioBodyRunner {
     const wanted = await resolveDeclaredFault(this.#options.definition.faults, which, hosts);
     const startedMs = clock.now();
     const injection = await this.#injections.inject({ ...wanted, limitMs: faultLimitMs(this.#options) });
+    this.#injectionCount += 1;
     const beganMs = startedMs + injection.leadMs;
     if (delayMs !== undefined && beganMs - dueMs > MAX_UNREPORTED_DELAY_MS) {
       const text = `${wanted.kind} on ${wanted.targets.join(', ')} began ${formatRoundedTime(beganMs - dueMs)} later than the scenario says`;
