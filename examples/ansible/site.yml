@@ -10,3 +10,10 @@
   become: true
   gather_facts: false
   roles: [pod_network, kubeadm, dns]
+
+- name: Roll out the flags of the apiservers
+  hosts: control_plane
+  become: true
+  gather_facts: false
+  serial: 1
+  roles: [apiserver_flags]

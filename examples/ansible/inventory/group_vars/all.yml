@@ -12,3 +12,6 @@ api_name: api.k8s.example.internal
 api_vip: 10.10.40.10
 api_port: 8443
 apiserver_port: 6443
+
+# Further flags of the apiservers, such as --audit-log-maxage=30. They also reach a running cluster, one node at a time.
+apiserver_flags: []
