@@ -53,6 +53,7 @@ export default {
           scenarios: 'Run and write scenarios',
           faults: 'Inject a fault',
           drills: 'Try your runbook',
+          apply: 'What applying a change costs',
           maintenance: 'Measure maintenance',
         }),
       },

@@ -4,6 +4,7 @@ import { awaitsProvision } from '../domain/topology/provision.ts';
 import { readManifests } from '../config/manifests.ts';
 import { describeEndpointWithoutVip } from '../domain/endpoint.ts';
 import { defaultLimitFor } from '../judge/promise/limits.ts';
+import { withBase } from '../run/labs/base.ts';
 import { describeLoad } from '../measure/load/levels.ts';
 import { type Defect, isOpenFinding, type LintFinding } from '../domain/finding.ts';
 import type { Design } from '../domain/topology/settings.ts';
@@ -78,7 +79,7 @@ export interface RunPreview {
  */
 export async function preview(request: RunRequest = {}, hooks: CallerHooks = {}): Promise<RunPreview> {
   const { note } = withDefaultHooks(hooks);
-  const complete = await resolveRunRequest(request, note, true);
+  const complete = withBase(await resolveRunRequest(request, note, true), note);
   readManifests(complete.topology.application?.manifests ?? []);
   return previewOnRunningCluster(complete, note).catch((thrown: unknown) =>
     previewFromTopology(complete, `the running cluster did not respond (${asError(thrown).message})`),

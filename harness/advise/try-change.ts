@@ -83,7 +83,8 @@ export async function tryChange(request: ChangeRequest, hooks: CallerHooks = {})
 }
 
 /** @throws UsageError if an option would use an existing cluster or another number of labs */
-function requireCompatibleOptions({ cluster, shard, workers = 1, keep, profile }: RunRequest): void {
+function requireCompatibleOptions({ base, cluster, shard, workers = 1, keep, profile }: RunRequest): void {
+  if (base !== undefined) throw incompatibleFlagError('--base');
   if (cluster !== undefined) throw incompatibleFlagError(`--cluster ${cluster}`);
   if (shard) throw incompatibleFlagError('--shard');
   if (workers !== 1 && workers !== 'auto') throw incompatibleFlagError(`--workers ${workers}`);

@@ -45,3 +45,6 @@ export const API_ACCESS_CAPABILITIES: ReadonlySet<ProbedCapability | undefined> 
   'api-read',
   'api-write',
 ]);
+
+/** The default limit on `api-access`, which is the shortest usual grace period of a node. */
+export const DEFAULT_API_OUTAGE_MS = 40_000;

@@ -1,8 +1,9 @@
 // The journal events of a drill: a scenario that is judged by its recovery, and not by what the design promises.
 
-export type DrillEvent = DrillPlanned | DrillCommandStarted | DrillCommandEnded | ClusterExamined;
+export type DrillEvent =
+  DrillPlanned | DrillCommandStarted | TaskStarted | DrillCommandEnded | HostsChanged | ClusterExamined;
 
-export const DRILL_STAGES = ['before', 'repair', 'after'] as const;
+export const DRILL_STAGES = ['before', 'repair', 'apply', 'after'] as const;
 export type DrillStage = (typeof DRILL_STAGES)[number];
 
 /** Follows the start of a scenario that is a drill. */
@@ -23,6 +24,31 @@ export interface DrillCommandStarted {
   readonly name: string;
   /** Absent for the control machine. */
   readonly host?: string | undefined;
+}
+
+/** A task or a handler of Ansible, in the command that was started last. With `serial`, it starts once for each batch of hosts. */
+export interface TaskStarted {
+  readonly type: 'drill.task';
+  readonly atMs: number;
+  readonly name: string;
+}
+
+/** What has happened on the hosts since the commands of `apply` began. Of several changes to one file or program, it has the last. */
+export interface HostsChanged {
+  readonly type: 'drill.changed';
+  readonly atMs: number;
+  /** A folder is listed if it has gained or lost a file. */
+  readonly files: readonly HostChange[];
+  readonly restarts: readonly HostChange[];
+  /** The hosts that were not asked, or did not answer. */
+  readonly unread: readonly string[];
+}
+
+export interface HostChange {
+  readonly host: string;
+  /** The path of a file, or the name of a program. */
+  readonly name: string;
+  readonly atMs: number;
 }
 
 /** Ends the command that was started last. */

@@ -130,8 +130,10 @@ export interface ScenarioStarted {
   readonly limits?: readonly string[];
   /** Set if holdfast has added its default to the limits. */
   readonly hasDefaultLimit?: true | undefined;
-  /** The scenario injects no fault, so nothing may fail. */
+  /** The scenario injects no fault, so nothing may fail, unless it applies something. */
   readonly faultless?: true;
+  /** Set if the scenario applies the user's commands to the running cluster: its own, or those of `provision`. */
+  readonly applies?: 'commands' | 'commit' | undefined;
   /**
    * Set if someone other than holdfast changes the cluster, as during a watch. The design then promises nothing, and only the checks in
    * `checks` judge the scenario.

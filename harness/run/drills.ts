@@ -1,4 +1,5 @@
-// A drill with a runbook uses up its lab. This file prepares such drills, and gives the scenarios after one a new lab.
+// A drill with a runbook uses up its lab. This file prepares such drills, and gives the scenarios after one a new lab, or after
+// a commit, the changed one.
 import type { Provider, Testbed } from '../hosts/provider.ts';
 import { requireVariables } from '../lab/provision/commands.ts';
 import { resolveRunbook, runbookLimitMs } from '../scenario/drill/plan.ts';
@@ -19,10 +20,17 @@ import { removeTestbed } from './testbeds/owners.ts';
 export interface UsedUpLab {
   readonly lab: Testbed;
   readonly provider: Provider;
+  readonly needs: 'new lab' | 'new survey';
 }
 
-export async function usesUpLab(scenario: string): Promise<boolean> {
-  return (await loadScenario(scenario)).drill?.runbook !== undefined;
+/** The result of a commit is checked for defects even if no scenario follows. */
+export async function needsAfter(
+  scenario: string,
+  hasMore: boolean,
+): Promise<UsedUpLab['needs'] | undefined> {
+  const { runbook } = (await loadScenario(scenario)).drill ?? {};
+  if (runbook?.isCommit) return 'new survey';
+  return runbook && hasMore ? 'new lab' : undefined;
 }
 
 /**
@@ -74,28 +82,31 @@ export async function prepareDrills(
 }
 
 /**
- * Calls `work` until it needs no further lab. Before each further call, the cleanups of the last one run, and its lab is removed.
- * @param work resolves with the lab that a drill has used up, if scenarios are left
+ * Calls `work` until it needs no further lab. Before each further call, the cleanups of the last one run, and a used-up lab is removed.
+ * @param work gets the lab that a commit has changed, and resolves with its lab if the run is to go on
  */
 export async function onSuccessiveLabs(
   frame: ExperimentFrame,
-  work: (frame: ExperimentFrame) => Promise<UsedUpLab | undefined>,
+  work: (frame: ExperimentFrame, changedLab?: Testbed) => Promise<UsedUpLab | undefined>,
 ): Promise<void> {
+  let changedLab: Testbed | undefined;
   for (;;) {
-    const cleanups = new Map<() => void, () => Promise<unknown>>();
-    const usedUp = await work({
-      ...frame,
-      atEnd: (cleanup) => {
-        const cancel = frame.atEnd(cleanup);
-        cleanups.set(cancel, cleanup.work);
-        return () => {
-          if (cleanups.delete(cancel)) cancel();
-        };
-      },
-    });
+    const cleanups = new Map<() => void, Parameters<ExperimentFrame['atEnd']>[0]>();
+    const atEnd: ExperimentFrame['atEnd'] = (cleanup) => {
+      const cancel = frame.atEnd(cleanup);
+      cleanups.set(cancel, cleanup);
+      return () => {
+        if (cleanups.delete(cancel)) cancel();
+      };
+    };
+    const usedUp = await work({ ...frame, atEnd }, changedLab);
     if (!usedUp) return;
-    await frame.phase('removing the lab of the drill', async () => {
-      for (const [cancel, cleanup] of [...cleanups].reverse()) await cleanup().then(cancel);
+    const stays = usedUp.needs === 'new survey';
+    changedLab = stays ? usedUp.lab : undefined;
+    await frame.phase(stays ? 'ending the first measurement' : 'removing the lab of the drill', async () => {
+      for (const [cancel, cleanup] of [...cleanups].reverse())
+        if (!stays || cleanup.what !== 'lab') await cleanup.work().then(cancel);
+      if (stays) return;
       // --keep keeps only the last lab.
       await removeTestbed(usedUp.provider, usedUp.lab.descriptor.runId);
       usedUp.lab.close?.();

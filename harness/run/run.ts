@@ -34,6 +34,7 @@ import {
 import { removeLeftoverLoadNamespaces } from './healing/load-remains.ts';
 import { listRegisteredRuns } from './healing/registered-runs.ts';
 import { loadTopologyApplication, installApplicationInLab } from './labs/application.ts';
+import { withBase } from './labs/base.ts';
 import { builtInWeaknessesOf } from './labs/built-in-weaknesses.ts';
 import { withDockerEngine } from './labs/prepare-images.ts';
 import { startLoad } from './load.ts';
@@ -66,7 +67,7 @@ export async function runScenarios(
   hooks: CallerHooks = {},
 ): Promise<ExperimentOutcome> {
   const caller = withDefaultHooks(hooks);
-  const complete = await resolveRunRequest(request, caller.note);
+  const complete = withBase(await resolveRunRequest(request, caller.note), caller.note);
   for (const text of complete.selection) caller.note(text);
   await requireScenariosPermitted(complete);
   for (const text of complete.warnings) caller.note(text);
@@ -122,7 +123,9 @@ export async function runOnOneCluster(
   };
   try {
     return await runExperiment({ folder, details, caller: stoppable }, (frame) =>
-      onSuccessiveLabs(frame, (own) => prepareClusterAndRun({ ...own, ...shared }, open)),
+      onSuccessiveLabs(frame, (own, changedLab) =>
+        prepareClusterAndRun({ ...own, ...shared, changedLab }, open),
+      ),
     );
   } finally {
     open.testbed?.close?.();
@@ -179,7 +182,8 @@ async function prepareClusterAndRun(
     await registerHealingCleanup(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
     await performScenarios(context, testbed, { performer: scenarioProcess, recorder, lock }, measured);
-    return context.progress.needsLab ? { lab: testbed, provider } : undefined;
+    const { needs } = context.progress;
+    return needs && { lab: testbed, provider, needs };
   } finally {
     await recorder.stop();
     scenarioProcess.close();
@@ -217,6 +221,7 @@ interface RunContext extends ExperimentFrame {
   readonly stop: AbortController;
   readonly conduct: (run: ReadyRun) => Promise<void>;
   readonly progress: ReadyRun['progress'];
+  readonly changedLab: Testbed | undefined;
 }
 
 /** Errors are only reported, so that the run continues without the live report. */

@@ -206,7 +206,10 @@ function changesOf(
     ...(runbook ? describeRunbook(runbook, without) : []),
     ...(isRepaired ? [STALE_VIP_REPAIR_NOTE] : []),
   ];
-  const lastingChanges = runbook ? ['the drill uses up its lab'] : definition.lastingChanges;
+  const usedUp = drill.runbook?.isCommit
+    ? 'the other scenarios run on the changed lab'
+    : 'the drill uses up its lab';
+  const lastingChanges = runbook ? [usedUp] : definition.lastingChanges;
   return { otherChanges, ...(lastingChanges && { lastingChanges }) };
 }
 

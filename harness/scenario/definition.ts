@@ -8,7 +8,7 @@ import type { Logapi } from '../measure/workload/logapi.ts';
 import { UsageError } from '../util/errors.ts';
 import type { ShellCommand } from '../util/processes/shell-command.ts';
 import { type DeclaredFaults, leftToRepair } from './declared-faults.ts';
-import type { DrillDefinition } from './drill/plan.ts';
+import { appliedBy, type DrillDefinition } from './drill/plan.ts';
 import type { Injection } from './injections.ts';
 import type { FaultOrder } from './order.ts';
 import type { Targets } from './targets.ts';
@@ -98,7 +98,8 @@ export function scenario<FaultName extends string>(
     throw new UsageError('the scenario does not declare its faults', {
       hint: "list them under faults, such as { cut: { fault: 'power-off', target: 'vip-holder' } }, or write faults: {}",
     });
-  if (definition.drill?.runbook) return { ...definition, faults: leftToRepair(definition.faults) };
+  if (definition.drill?.runbook && !appliedBy(definition.drill))
+    return { ...definition, faults: leftToRepair(definition.faults) };
   if (definition.drill) return definition;
   return { ...definition, checks: [...(definition.checks ?? []), ...RECOVERY_CHECKS] };
 }

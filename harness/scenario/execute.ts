@@ -3,7 +3,7 @@
 import { Cluster, asPublicCluster } from '../cluster/cluster.ts';
 import type { HostStates } from '../cluster/state/host-state.ts';
 import { defaultLimitFor } from '../judge/promise/limits.ts';
-import { resolveChecks } from '../judge/verdict/checks/index.ts';
+import { APPLY_CHECKS, resolveChecks } from '../judge/verdict/checks/index.ts';
 import { describeLeftovers } from '../judge/assembly/cleanliness.ts';
 import type { Description } from '../domain/description.ts';
 import { missingRequirement } from '../domain/facts.ts';
@@ -23,6 +23,7 @@ import { runCommandChecks } from './command-checks.ts';
 import type { ExecuteScenarioOptions } from './context.ts';
 import { isFaultless } from './definition.ts';
 import { Drill } from './drill/drill.ts';
+import { appliedBy } from './drill/plan.ts';
 import { FaultInjector, UnavailableFaultError } from './injections.ts';
 import { recoverAndCheck } from './recovery.ts';
 import { UnhealthyClusterError } from './safeguard.ts';
@@ -77,7 +78,12 @@ export async function executeScenario(
   const options = { ...executed, recorder, limits: [...(executed.limits ?? []), ...byDefault] };
   const { name, iteration, attempt = 1, definition, testbed, clock } = options;
   const limits = [...(definition.limits ?? []), ...options.limits];
-  const named = [...(definition.checks ?? []), ...(limits.length > 0 ? ['limits-kept'] : [])];
+  const applies = appliedBy(definition.drill);
+  const named = [
+    ...(definition.checks ?? []),
+    ...(applies ? APPLY_CHECKS : []),
+    ...(limits.length > 0 ? ['limits-kept'] : []),
+  ];
   recorder.append({
     type: 'scenario.started',
     atMs: clock.now(),
@@ -90,6 +96,7 @@ export async function executeScenario(
     ...(limits.length > 0 && { limits }),
     ...(byDefault.length > 0 && { hasDefaultLimit: true }),
     ...(isFaultless(definition) && { faultless: true }),
+    ...(applies && { applies }),
   });
   const { topology } = testbed.descriptor;
   const missing = missingRequirement(topology, definition.needs);
@@ -113,15 +120,17 @@ export async function executeScenario(
     : { state: [...recorded.state.values()], questionnaire };
 }
 
-/** A drill is judged by its recovery. */
 function defaultLimitOf({
   name,
   definition,
   limits = [],
   testbed,
 }: ExecuteScenarioOptions): readonly string[] {
-  if (definition.drill ?? isFaultless(definition)) return [];
-  const limit = defaultLimitFor(testbed.descriptor.topology, [...(definition.limits ?? []), ...limits], name);
+  const applies = appliedBy(definition.drill);
+  // A repair is judged by its recovery.
+  if (!applies && (definition.drill ?? isFaultless(definition))) return [];
+  const set = [...(definition.limits ?? []), ...limits];
+  const limit = defaultLimitFor(testbed.descriptor.topology, set, { scenario: name, applies });
   return limit === undefined ? [] : [limit];
 }
 

@@ -10,6 +10,9 @@ const BUILT_IN_SCENARIO_FOLDER = new URL('../../scenarios/', import.meta.url);
 const SCENARIO_COMPILER_URL = new URL('../../bin/compile.mjs', import.meta.url).href;
 const SCENARIO_FILE_SUFFIX = /\.scenario\.(ts|ya?ml)$/i;
 
+/** The name of the scenario that applies a lab's `provision` to that lab. No suite has it. */
+export const APPLY_COMMIT = 'apply-commit';
+
 /** Returns the names of the built-in scenarios. They are read from the folder, so a new scenario needs no registration. */
 export function builtInScenarioNames(): readonly string[] {
   return readdirSync(BUILT_IN_SCENARIO_FOLDER)
@@ -51,6 +54,7 @@ export function scenarioName(nameOrPath: string): string {
 
 /** @throws UsageError if the file is not a valid scenario */
 export async function loadScenario(nameOrPath: string): Promise<ScenarioDefinition> {
+  if (nameOrPath === APPLY_COMMIT) return (await import('./drill/commit.ts')).commitScenario;
   if (/\.ya?ml$/i.test(nameOrPath)) return (await import('./yaml-scenario.ts')).readYamlScenario(nameOrPath);
   try {
     const { default: definition } = (await (SCENARIO_FILE_SUFFIX.test(nameOrPath)

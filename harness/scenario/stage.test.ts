@@ -147,7 +147,7 @@ describe('before a fault is healed', () => {
   });
 
   test('a fault that began during its waits gets the same waits', async () => {
-    const [done, secondFault] = [[] as string[], Promise.withResolvers<void>()];
+    const [done, secondFault] = [[] as string[], Promise.withResolvers<undefined>()];
     const definition = scenario({
       hypothesis: '',
       faults: {
@@ -161,7 +161,7 @@ describe('before a fault is healed', () => {
         await vi.waitUntil(() => done.at(-1) === 'asked');
         await inject('second');
         done.push('second');
-        secondFault.resolve();
+        secondFault.resolve(undefined);
         await healed;
         done.push('healed');
       },

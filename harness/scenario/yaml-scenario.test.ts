@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { performedSteps } from '../../test/support/scenario-steps.ts';
 import type { ScenarioDefinition } from './definition.ts';
+import { bodyLimitMs } from './time-limits.ts';
 import { readYamlScenario } from './yaml-scenario.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-yaml-'));
@@ -62,4 +63,32 @@ test.each([
   expect(() => read(keys)).toThrow(
     new RegExp(`two.scenario.yaml:7:.*faults\\[0\\].meanwhile\\[0\\]: found a fault that ${found}`),
   );
+});
+
+function readText(text: string): ScenarioDefinition {
+  const path = join(folder, 'upgrade.scenario.yaml');
+  writeFileSync(path, `hypothesis: One.\n${text}`);
+  return readYamlScenario(path);
+}
+
+test('the faults beside apply stay until its commands have ended, and holdfast heals them', async () => {
+  const definition = readText('apply: [./upgrade.sh]\nfaults: [{ fault: etcd-data-lost, target: standby }]');
+  expect(await stepsOf(definition)).toBe('+1');
+  expect(definition.faults['fault 1']?.params).toBeUndefined();
+  expect(definition.drill?.runbook?.apply).toEqual(['./upgrade.sh']);
+});
+
+test('apply alone has the usual time limit', () => {
+  expect(bodyLimitMs({ definition: readText('apply: [./upgrade.sh]') })).toBeGreaterThan(0);
+});
+
+test.each([
+  ['', 'expected at least one fault, or "apply"'],
+  ['apply: []', 'at least one command'],
+  [
+    'apply: [x]\nfaults: [{ fault: reboot, target: standby, for: 5s }]',
+    'faults[0].for: found "for" beside "apply"',
+  ],
+])('the scenario %j is refused', (text, message) => {
+  expect(() => readText(text)).toThrow(message);
 });

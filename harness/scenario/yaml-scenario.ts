@@ -72,7 +72,8 @@ const yamlScenarioSchema = z.strictObject(
     name: text.exactOptional(),
     hypothesis: text,
     before: commandsSchema.exactOptional(),
-    faults: z.array(faultEntrySchema, { error: 'a list of faults' }).min(1, { error: 'at least one fault' }),
+    faults: z.array(faultEntrySchema, { error: 'a list of faults' }).default([]),
+    apply: commandsSchema.min(1, 'at least one command').exactOptional(),
     after: commandsSchema.exactOptional(),
     without: z.array(text, 'a list of hosts').exactOptional(),
     limits: z
@@ -139,7 +140,7 @@ export function readYamlScenario(path: string): ScenarioDefinition {
     plannedMs: (durationMs) => totalMs(USUAL_RECOVERY_MS, durationMs),
     order,
     faults: declared,
-    bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS),
+    ...(rounds.length > 0 && { bodyTimeoutMs: totalMs(RECOVERY_TIMEOUT_MS) }),
     body: (stage) => runFaultOrder(order, stage, RECOVERY_TIMEOUT_MS),
     ...drillFieldsOf(written, declared, { folder, placeOf: (keys) => `${path}:${file.lineOf(keys)}` }),
   });

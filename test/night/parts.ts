@@ -6,6 +6,7 @@ import { HALVES } from './degraded/states.ts';
 import { SUBJECTS } from './distributions/clusters.ts';
 import { SCENARIOS_PER_CLUSTER } from './drawn/designs.ts';
 import { DRILLS } from './drills/catalogue.ts';
+import { ROLLOUTS } from './rollouts/catalogue.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
 import { columnsOver } from './undo/columns.ts';
 import { ATTACHED_ENDINGS, attachedEndingOf } from './undo/turns.ts';
@@ -192,6 +193,7 @@ const OTHERS: readonly NightPart[] = [
     argv: program('test/night/degraded/main.ts', ...states),
   })),
   ...BUGS.map(({ name, minutes }) => oneTest('bugs', name, minutes)),
+  ...ROLLOUTS.map(({ name }) => oneTest('rollouts', name, 4)),
   ...DRILLS.map(({ name }) => oneTest('drills', name, 4)),
   onCluster('releases', 18, 'releases'),
   onCluster('gitlab-job', 6, 'gitlab-job'),

@@ -8,6 +8,7 @@ import { busyMachine } from '../../judge/verdict/causes/busy-machine.ts';
 import { CAUSES } from '../../judge/verdict/causes/index.ts';
 import { CHECKS_BY_NAME } from '../../judge/verdict/checks/index.ts';
 import { MISTAKES } from '../../judge/verdict/drill/mistakes.ts';
+import { ROLLOUT_MISTAKES } from '../../judge/verdict/drill/rollout-mistakes.ts';
 import { type LintRule, LINT_RULES } from '../../lint/index.ts';
 import { PROFILES, RELEASE_PROFILE_NAME } from '../../lab/images/profiles/index.ts';
 import { PROVIDERS } from '../../lab/providers/providers.ts';
@@ -101,6 +102,10 @@ const CATALOGUE_READERS: CatalogueReaders = {
     ...MISTAKES.map(({ name, title, explanation, remedy }) => ({
       name,
       summary: `In a drill: ${title}. ${explanation} Remedy: ${remedy}`,
+    })),
+    ...ROLLOUT_MISTAKES.map(({ name, title, explanation, remedy }) => ({
+      name,
+      summary: `In a rollout: ${title}. ${explanation} Remedy: ${remedy}`,
     })),
   ],
   reporters: () => REPORTERS.map(({ name, summary }) => ({ name, summary })),

@@ -23,7 +23,8 @@ const SYSTEM_PATH_PATTERN = /^\/(usr|s?bin|lib\w*|etc|dev|proc|run)\//;
 
 const isInside = (folder: string, path: string): boolean => !/^\.\.(\/|$)/.test(relative(folder, path));
 
-function git(folder: string, ...words: readonly string[]): string | undefined {
+/** Returns the output, or undefined if Git has failed. */
+export function git(folder: string, ...words: readonly string[]): string | undefined {
   const settings = ['-c', 'safe.directory=*', '-c', 'core.fsmonitor=false'];
   const { status, stdout } = spawnSync('git', [...settings, ...words], {
     cwd: folder,

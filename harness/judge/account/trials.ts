@@ -123,11 +123,12 @@ function trialWithoutFigures(scenario: ScenarioResult, violations: readonly Viol
 /** A drill is one trial, whatever its faults. */
 function trialOfDrill(scenario: ScenarioResult): Trial | undefined {
   const { verdict, drill, impact = [] } = scenario;
-  const set = impact.findLast(({ faults }) => faults.length > 0);
+  const set = impact.findLast(({ faults }) => faults.length > 0 || drill?.applied);
   const violations = (scenario.violations ?? []).map((one) => ({ ...one, scenario }));
   const client = set && mainClient(set, violations, scenario);
-  if (!client || !drill?.recovery || isUndecided(verdict)) return undefined;
-  const result = verdict === 'pass' ? 'recovers' : 'fails';
+  if (!client || !(drill?.recovery ?? drill?.applied) || isUndecided(verdict)) return undefined;
+  const passed = violations.length > 0 ? 'weak' : 'survives';
+  const result = verdict === 'pass' ? (drill.applied ? passed : 'recovers') : 'fails';
   return {
     scenario,
     set,

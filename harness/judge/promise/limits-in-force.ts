@@ -23,12 +23,13 @@ export const limitsInForce = memoize(
 
 /**
  * Whether each set of faults takes away one host, one program or one zone. A host that is only slow or loses packets is not gone. What the
- * model predicts must not count, or a worse design would escape the limit.
+ * model predicts must not count, or a worse design would escape the limit. A change that is applied may cost no more than such a failure.
  */
 function hasOnlySingleFailures(record: ScenarioRecord): boolean {
   return faultSetsOf(record).every(
     ({ faults, losses }) =>
-      isLossOfOnePlace(losses) && faults.every(({ effect }) => !effect?.impaired?.length),
+      (faults.length === 0 ? record.started.applies !== undefined : isLossOfOnePlace(losses)) &&
+      faults.every(({ effect }) => !effect?.impaired?.length),
   );
 }
 

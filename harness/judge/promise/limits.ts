@@ -6,7 +6,9 @@ import {
   API_ACCESS_SUBJECT,
   type ProbedCapability,
   WATCHED_LIMIT_SUBJECTS,
+  DEFAULT_API_OUTAGE_MS,
 } from '../../record/capabilities.ts';
+import type { ScenarioStarted } from '../../record/events.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 import { nearestName, unknownNameError } from '../../util/suggest.ts';
@@ -113,17 +115,16 @@ export function outageLimitMs(limits: readonly UserLimit[], series: NamedSeries)
   return own.length === 0 ? undefined : Math.min(...own.map(({ value }) => value));
 }
 
-/** This is the shortest usual grace period of a node. */
-export const DEFAULT_LIMIT = `${API_ACCESS_SUBJECT} outage 40s in ${SINGLE_FAILURES}`;
+export const DEFAULT_LIMIT = `${API_ACCESS_SUBJECT} outage ${DEFAULT_API_OUTAGE_MS / 1000}s in ${SINGLE_FAILURES}`;
 
-/** Returns the default limit, unless the design is holdfast's own, or the user has limited the API's outages in this scenario. */
+/** Returns the default limit, unless only holdfast's own design is tested, or the user has limited the API's outages in this scenario. */
 export function defaultLimitFor(
   topology: Description,
   limits: readonly string[],
-  scenario?: string,
+  { scenario, applies }: Partial<Pick<ScenarioStarted, 'scenario' | 'applies'>> = {},
 ): string | undefined {
   const isSet = limitsForSingleFailure(limits, scenario).some(limitsApiOutage);
-  return isSet || hasOwnDesign(topology) ? undefined : DEFAULT_LIMIT;
+  return isSet || (hasOwnDesign(topology) && !applies) ? undefined : DEFAULT_LIMIT;
 }
 
 /** Returns how long a single failure may take the API away, by the user's limits or else the default. */

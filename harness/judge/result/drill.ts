@@ -39,10 +39,32 @@ const commandSchema = readonlyObject({
   output: readonlyArray(z.string()).describe('its last lines, or those about its failure'),
 });
 
+const hostChangeSchema = readonlyObject({ host: z.string(), name: z.string(), atMs: runTimestampSchema });
+
+const appliedSchema = readonlyObject({
+  what: z.enum(['commands', 'commit']),
+  steps: readonlyArray(
+    readonlyObject({ name: z.string(), fromMs: runTimestampSchema, toMs: runTimestampSchema }),
+  ).describe('the tasks of Ansible, and the commands that have none'),
+  stepBeforeOutage: z
+    .string()
+    .optional()
+    .describe('the step that changed a host last before the longest outage of the API'),
+  files: readonlyArray(hostChangeSchema).describe(
+    'changed files in /etc, /usr and /opt, at most 30 for each host',
+  ),
+  restarts: readonlyArray(hostChangeSchema).describe('the last start of each program that was restarted'),
+  isUnchanged: z
+    .boolean()
+    .optional()
+    .describe('whether all hosts are as before; absent if that could not be checked'),
+});
+
 export const drillSchema = readonlyObject({
+  applied: appliedSchema.optional().describe('what apply or --base did; absent for a repair'),
   recovery: recoverySchema
     .optional()
-    .describe('from the fault until clients could connect, read and write again; absent without a fault'),
+    .describe('from the fault until clients could connect, read and write again; absent without a repair'),
   loss: dataLossSchema.optional().describe('absent if the writes could not be read back'),
   isWhole: z.boolean().optional().describe('absent if that could not be checked'),
   whole: readonlyArray(wholePartSchema),
@@ -51,6 +73,7 @@ export const drillSchema = readonlyObject({
 });
 
 export type DrillResult = z.infer<typeof drillSchema>;
+export type Applied = z.infer<typeof appliedSchema>;
 export type DataLoss = z.infer<typeof dataLossSchema>;
 export type WholePart = z.infer<typeof wholePartSchema>;
 export type DrillCommand = z.infer<typeof commandSchema>;

@@ -32,10 +32,15 @@ export function nodesSparedBy(faults: readonly FaultPrepared[], topology: Descri
     .filter((name) => !targets.has(name) && reachesAll(name));
 }
 
+/** A change that restarts a node's apiserver or etcd member hits that node as a fault would: with kubeadm, its kubelet uses no other. */
 export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
+  const restarts = eventsOfType(record.events, 'drill.changed').flatMap((one) => one.restarts);
   return nodesSparedBy(
     injectedFaults(record).map(({ prepared }) => prepared),
     record.run.topology,
+  ).filter(
+    (node) =>
+      !restarts.some(({ host, name }) => host === node && (name === 'kube-apiserver' || name === 'etcd')),
   );
 }
 

@@ -114,11 +114,13 @@ function computeFaultLifecycles(record: ScenarioRecord): readonly FaultLifecycle
 }
 
 /**
- * Returns when the baseline ends: at the first injection, or at the first demand of a scenario without faults. Returns undefined if there
- * is neither.
+ * Returns when the baseline ends: at the first injection, or else at the first command to apply, or at the first demand of a scenario
+ * without faults. Returns undefined if there is none of these.
  */
 export function baselineEndMs(record: ScenarioRecord): number | undefined {
-  const beganMs = faultLifecycles(record)[0]?.beganMs;
+  const beganMs =
+    faultLifecycles(record)[0]?.beganMs ??
+    eventsOfType(record.events, 'drill.command').find(({ stage }) => stage === 'apply')?.atMs;
   if (beganMs !== undefined || record.started.faultless !== true) return beganMs;
   const demanded = eventsOfType(record.events, 'demand').map(({ fromMs }) => fromMs);
   return demanded.length === 0 ? undefined : Math.min(...demanded);

@@ -49,8 +49,8 @@ function withLimits(
     .filter((limit, index) => !former.includes(limit) || recorded.indexOf(limit) < index)
     .filter((limit) => !started.hasDefaultLimit || limit !== DEFAULT_LIMIT);
   const set = [...new Set([...own, ...(isWatch ? present.filter(appliesToWatch) : present)])];
-  const hasPromises = checks.includes(outcomeAsExpected.name) && !started.faultless;
-  const byDefault = topology && hasPromises ? defaultLimitFor(topology, set, started.scenario) : undefined;
+  const hasDefault = started.applies ?? (checks.includes(outcomeAsExpected.name) && !started.faultless);
+  const byDefault = topology && hasDefault ? defaultLimitFor(topology, set, started) : undefined;
   const limits = byDefault === undefined ? set : [...set, byDefault];
   const hasDefaultLimit = byDefault === undefined ? undefined : true;
   const needed = isWatch ? WATCH_CHECKS : [limitsKept.name];

@@ -19,6 +19,8 @@ export interface CommandOptions {
   /** The file on this machine that gets all output. */
   readonly log: string;
   readonly onLine: (line: string) => void;
+  /** Gets the name of each task and handler of Ansible as it starts. */
+  readonly onTask?: (name: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -79,7 +81,7 @@ function scriptOf({ run, variables, timeoutMs }: ProvisionCommand): string {
 export async function streamCommand(
   command: ProvisionCommand,
   host: Host,
-  { name, log, onLine, signal }: CommandOptions,
+  { name, log, onLine, onTask, signal }: CommandOptions,
 ): Promise<CommandEnd> {
   const untilMs = performance.now() + (command.timeoutMs ?? Infinity);
   keepVariablesSecret(command.variables);
@@ -103,7 +105,10 @@ export async function streamCommand(
     last.push(line);
     if (last.length > 20 * LAST_LINES) last.shift();
     // While a task of Ansible runs, the latest line is about another host, and does not name the task.
-    if (TASK_PATTERN.test(line)) task = line.replace(/ \*+$/, '');
+    if (TASK_PATTERN.test(line)) {
+      task = line.replace(/ \*+$/, '');
+      onTask?.(task.replace(TASK_PATTERN, '').slice(0, -1).slice(0, MAX_LINE_LENGTH));
+    }
     onLine(
       (task === undefined || TASK_PATTERN.test(line) ? line : `${task} ${line}`).slice(0, MAX_LINE_LENGTH),
     );

@@ -65,7 +65,7 @@ export class Workshop {
   async run(
     command: ProvisionCommand,
     host: string | undefined,
-    options: Pick<CommandOptions, 'name' | 'log'>,
+    options: Pick<CommandOptions, 'name' | 'log' | 'onTask'>,
   ): Promise<CommandEnd & { readonly missedDownloads: readonly string[] }> {
     const { lab, signal } = this.#options;
     const { runId, topology } = lab.descriptor;

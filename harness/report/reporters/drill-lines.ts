@@ -1,20 +1,44 @@
-// Words the answer of a drill: three lines, which every report shows alike.
+// Words the answer of a drill: a few lines, which every report shows alike.
 import { describeDataLoss } from '../../judge/verdict/drill/data-loss.ts';
-import type { DrillResult } from '../../judge/result/drill.ts';
-import { formatRoundedTime } from '../../util/text.ts';
+import type { Applied, DrillResult } from '../../judge/result/drill.ts';
+import type { ScenarioResult } from '../../judge/result/result.ts';
+import { formatNameList, formatRoundedTime } from '../../util/text.ts';
 import { plainTime } from './overview/words.ts';
 
 export interface DrillLine {
-  readonly label: 'Time to recover' | 'Data lost' | 'Cluster';
+  readonly label: 'Time to recover' | 'Step' | 'Restarted' | 'Hosts' | 'Data lost' | 'Cluster';
   readonly text: string;
 }
 
 export function drillLines(drill: DrillResult): readonly DrillLine[] {
   return [
-    { label: 'Time to recover', text: describeRecovery(drill) },
+    ...(drill.applied
+      ? appliedLines(drill.applied)
+      : [{ label: 'Time to recover', text: describeRecovery(drill) } as const]),
     { label: 'Data lost', text: describeLoss(drill) },
     { label: 'Cluster', text: describeWholeness(drill) },
   ];
+}
+
+/** Returns a phrase such as "applying this commit". */
+export function describeApplying({ drill, name }: ScenarioResult): string | undefined {
+  return drill?.applied && `applying ${drill.applied.what === 'commit' ? 'this commit' : name}`;
+}
+
+function appliedLines({ what, stepBeforeOutage, restarts, isUnchanged }: Applied): DrillLine[] {
+  const programs = [...Map.groupBy(restarts, ({ name }) => name)].map(
+    ([name, own]) => `${name} on ${formatNameList(own.map(({ host }) => host))}`,
+  );
+  const consequence =
+    what === 'commit'
+      ? ', so whatever this commit changes in a new cluster does not reach a running one'
+      : '';
+  const lines: readonly (readonly [DrillLine['label'], string | false])[] = [
+    ['Step', stepBeforeOutage !== undefined && `the outage began after “${stepBeforeOutage}”`],
+    ['Restarted', programs.length > 0 && programs.join('; ')],
+    ['Hosts', isUnchanged === true && `nothing changed on any host${consequence}`],
+  ];
+  return lines.flatMap(([label, text]) => (text === false ? [] : { label, text }));
 }
 
 function describeRecovery({ recovery }: DrillResult): string {

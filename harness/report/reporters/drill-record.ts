@@ -23,7 +23,7 @@ const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
 export function renderDrillRecord({ result }: RunReport): Readonly<Record<string, string>> {
   const sections = result.scenarios
     .filter(countsTowardsVerdict)
-    .flatMap((one) => (one.drill ? renderDrill(one, one.drill, result) : []));
+    .flatMap((one) => (one.drill && !one.drill.applied ? renderDrill(one, one.drill, result) : []));
   return sections.length > 0 ? { 'drill.md': `${sections.join('\n\n')}\n` } : {};
 }
 

@@ -210,7 +210,7 @@ function failsIntermittently(
 }
 
 function extractScenarioMeasures(scenario: ScenarioResult): ScenarioMeasures {
-  if (scenario.drill) {
+  if (scenario.drill && !scenario.drill.applied) {
     const { recovery, loss } = scenario.drill;
     return {
       ...(recovery?.upperMs !== undefined && { 'time to recover': recovery.upperMs }),

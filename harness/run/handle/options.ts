@@ -11,7 +11,7 @@ import { durationUpTo, NAME_VALUE_PAIRS, TEXT_LIST_VALUE, TEXT_VALUE } from '../
 /** The tests choose the scenarios, and their runner repeats and distributes them. A lab needs no consent. */
 export const START_LAB_OPTIONS = omit(
   RUN_OPTIONS,
-  ...(['scenarios', 'durationMs', 'shard', 'workers', 'repeat', 'retries'] as const),
+  ...(['scenarios', 'base', 'durationMs', 'shard', 'workers', 'repeat', 'retries'] as const),
   ...(Object.keys(SAFETY_OPTIONS) as (keyof typeof SAFETY_OPTIONS)[]),
 );
 

@@ -1,5 +1,6 @@
 // Validates the request for a run and fills in its defaults, before any cluster is changed.
 import { basename } from 'node:path';
+import type { Base } from '../../config/lab-files/revision.ts';
 import { defaultTopology, LAB_FILE } from '../../config/project.ts';
 import { awaitsProvision } from '../../domain/topology/provision.ts';
 import {
@@ -29,6 +30,7 @@ import type { DesignChange } from '../../record/design-change.ts';
 import type { ProbeDefinition, SettingsOfRun, Shard, ShardOfRun } from '../../record/events.ts';
 import { assumedRolesFromTopology } from '../../scenario/assumed-roles.ts';
 import {
+  APPLY_COMMIT,
   loadScenario,
   resolveScenarioFile,
   scenarioName,
@@ -81,6 +83,8 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
   readonly reports: string;
   /** Whether the run must create a new lab instead of reusing an idle one. Unlike `fresh`, this still allows booting from saved disks. */
   readonly isOnOwnLab?: boolean;
+  /** The revision from which the first lab is built (--base). */
+  readonly baseRevision?: Base | undefined;
   /** Set if the run has drills with a runbook. */
   readonly drills?: {
     readonly controlImage: string | undefined;
@@ -99,6 +103,7 @@ export interface ResolvedRunRequest extends Omit<RunRequest, 'topology' | 'load'
 }
 
 const ALL_SCENARIOS_SUITE = 'all';
+const knownScenarioNames = (): readonly string[] => [...builtInScenarioNames(), APPLY_COMMIT];
 
 /**
  * @param isPreview true for a dry run, which creates no cluster
@@ -187,7 +192,7 @@ async function fillRequestDefaults(
   const topologySource = attached ? undefined : (lab?.topologySource ?? request.topology);
   const names = scenariosOrDefault(scenarios, { topology, topologySource });
   const chosen = resolveScenarioNames(names);
-  const ofLimits = warnOfUnknownScenarios(limits, [...builtInScenarioNames(), ...chosen.map(scenarioName)]);
+  const ofLimits = warnOfUnknownScenarios(limits, [...knownScenarioNames(), ...chosen.map(scenarioName)]);
   return {
     ...request,
     scenarios: chosen,
@@ -249,7 +254,7 @@ function optionalScenariosOf(names: readonly string[]): readonly string[] {
  * @throws UsageError for an unknown scenario or suite
  */
 export function resolveScenarioNames(names: readonly string[]): readonly string[] {
-  const known = builtInScenarioNames();
+  const known = knownScenarioNames();
   const chosen = (names.length > 0 ? names : [DEFAULT_SUITE]).flatMap((name) => {
     const file = resolveScenarioFile(name);
     if (file === undefined && !known.includes(name) && !scenariosOfSuite(name)) {

@@ -192,6 +192,11 @@ export const RUN_OPTIONS = {
   ),
   ...SAFETY_OPTIONS,
   ...LAB_OPTIONS,
+  base: defineOption(
+    '--base <revision>',
+    TEXT_VALUE,
+    'build the lab from this revision of Git, apply the working tree to it while measuring, and run the scenarios on the result',
+  ),
   keep: defineOption('--keep', BOOLEAN_VALUE, 'keep the cluster running afterwards'),
   ...PROBE_OPTIONS,
   /** Accepted violations, which do not fail the run, beside those of holdfast.yaml. */

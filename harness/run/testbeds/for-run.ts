@@ -1,12 +1,15 @@
 // Gets the cluster for a run: an attached cluster, an idle lab, or a new lab.
 import { join } from 'node:path';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
+import type { NewCluster, NewClusterOptions } from '../../lab/build/make-cluster.ts';
 import { describeMissedDownloads, readDownloads, saveDownloads } from '../../lab/gateway/record.ts';
 import { ensureGateway } from '../../lab/gateway/start.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
-import { explainError } from '../../util/errors.ts';
+import { describeLabAgain } from '../../lab/provision/describe-again.ts';
+import { asError, explainError } from '../../util/errors.ts';
 import type { ExperimentFrame } from '../experiment.ts';
 import { openLabAccess } from '../labs/access/kubeconfig.ts';
+import { makeLabOfBase } from '../labs/base.ts';
 import { requireCapacity } from '../labs/capacity.ts';
 import { findIdleCluster } from '../labs/idle-cluster.ts';
 import { keptLabNote, readLabUse, recordLabUse } from '../labs/lab-use.ts';
@@ -23,6 +26,9 @@ import { hasDied, markAsKept, readOwners, recordOwner, removeTestbed } from './o
 interface TestbedRequestContext extends ExperimentFrame {
   readonly request: ResolvedRunRequest;
   readonly signal: AbortSignal;
+  readonly progress: { readonly done: number };
+  /** The run's own lab, to which it has applied a commit. */
+  readonly changedLab: Testbed | undefined;
 }
 
 /** Returns a running cluster that the run can use, or undefined if a lab has to be created. */
@@ -49,11 +55,17 @@ export async function obtainTestbedForRun(
   context: TestbedRequestContext,
   provider: Provider,
 ): Promise<ObtainedTestbed> {
-  const { signal, journal, clock, note } = context;
-  const idle = await findAndClaimTestbed(signal, () => findReusableTestbed(context, provider));
+  const { signal, journal, clock, note, changedLab } = context;
+  const idle = changedLab
+    ? await context.phase('reading the changed lab', () =>
+        describeLabAgain(changedLab, context.request.topology, provider, signal),
+      )
+    : await findAndClaimTestbed(signal, () => findReusableTestbed(context, provider));
   const testbed = idle ?? (await createLab(context, provider));
   const { descriptor } = testbed;
-  const keepLabAndThrow = await registerLabRemoval(context, testbed, provider);
+  const keepLabAndThrow = changedLab
+    ? (thrown: unknown) => Promise.reject(asError(thrown))
+    : await registerLabRemoval(context, testbed, provider);
   const request = await withBuiltTopology(context.request, descriptor.topology);
   const isAdapted = request !== context.request;
   const plan = isAdapted && {
@@ -75,7 +87,7 @@ export async function obtainTestbedForRun(
 }
 
 async function createLab(
-  { request, phase, signal, folder, note }: TestbedRequestContext,
+  { request, phase, signal, folder, note, progress: { done } }: TestbedRequestContext,
   provider: Provider,
 ): Promise<Testbed> {
   const { topology, build, instance } = request;
@@ -88,8 +100,12 @@ async function createLab(
   if (!request.force) await requireCapacity(providerDefinition(provider.name), topology);
   await claimTestbed(folder.id);
   await recordOwner(folder.id, provider.name, request.topologySource);
+  // A lab that follows a drill is built from the working tree.
+  const base = done === 0 ? request.baseRevision : undefined;
+  const make = (options: NewClusterOptions): Promise<NewCluster> =>
+    base ? makeLabOfBase(base, options, (own) => build.make(own)) : build.make(options);
   const { lab } = await phase('cluster', (progress) =>
-    build.make({
+    make({
       provider,
       topology,
       fresh: request.fresh === true,

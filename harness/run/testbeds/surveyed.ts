@@ -39,7 +39,10 @@ export interface SurveyedTestbed {
 }
 
 export async function surveyTestbed(
-  frame: ExperimentFrame & { readonly request: ResolvedRunRequest },
+  frame: ExperimentFrame & {
+    readonly request: ResolvedRunRequest;
+    readonly progress: { readonly done: number };
+  },
   testbed: Testbed,
   provider: Provider,
   signal: AbortSignal,
@@ -64,6 +67,8 @@ export async function surveyTestbed(
     return { testbed, inspected: () => Promise.resolve(testbed) };
   const surveyed = { ...testbed, descriptor: describing(built) };
   const inspect = async (): Promise<LabFacts> => {
+    // The defects of a base are not those of the commit, whose result is searched afterwards.
+    if (request.baseRevision && frame.progress.done === 0) return { cluster: built };
     const { isComplete, ...facts } = await searchForDefects(frame, testbed, surveyed, { surveyOf, signal });
     if (isComplete && problem === undefined) await store?.keep(facts);
     return facts;

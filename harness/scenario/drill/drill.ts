@@ -1,5 +1,5 @@
-// Performs a drill around the body of a scenario: witnesses and backup, the body's faults, the repair, the return of the hosts, and the
-// examination.
+// Performs a drill around the body of a scenario: witnesses and backup, the body's faults, the repair or the change to apply, the return
+// of the hosts, and the examination.
 import { dirname, join } from 'node:path';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { HostStates } from '../../cluster/state/host-state.ts';
@@ -19,6 +19,7 @@ import type { ExecuteScenarioOptions } from '../context.ts';
 import { waitForOpenOutages } from '../early-end.ts';
 import { waitForProbesToSucceed } from '../observing.ts';
 import { examineAfter, examineBefore, type Examiner, recordExamination } from './examine.ts';
+import { HostChanges } from './host-changes.ts';
 import { type DrillDefinition, hostsLeftOut, resolveRunbook } from './plan.ts';
 import { type RunbookContext, runStage } from './runbook.ts';
 import { Witnesses } from './witnesses.ts';
@@ -26,6 +27,7 @@ import { Witnesses } from './witnesses.ts';
 export class Drill {
   readonly #options: ExecuteScenarioOptions;
   readonly #examiner: Examiner;
+  readonly #changes: HostChanges;
   #runbook: RunbookContext | undefined;
   #before: ClusterExamined | undefined;
   #examined: Examinations | undefined;
@@ -35,6 +37,7 @@ export class Drill {
   private constructor(options: ExecuteScenarioOptions, examiner: Examiner) {
     this.#options = options;
     this.#examiner = examiner;
+    this.#changes = new HostChanges(options.testbed.hosts, options.clock);
   }
 
   /** Call this before the measurement begins, which the preparation of the hosts would disturb. */
@@ -70,15 +73,18 @@ export class Drill {
 
   /** Runs the body between the backup and the repair. It is left out if the backup fails. */
   async around(body: () => Promise<void>): Promise<void> {
-    const { cluster, witnesses, clock } = this.#examiner;
+    const { cluster, witnesses, clock, signal } = this.#examiner;
     await witnesses.plant(cluster);
-    const before = await examineBefore(this.#examiner);
+    // After a commit, the run checks the user's files again, and knows what the user accepts.
+    const before = await examineBefore(this.#examiner, this.#options.definition.drill?.runbook?.isCommit);
     if (!(await this.#run('before'))) return;
     this.#before = before;
     this.#faultMs = clock.now();
     await body();
     // The mistake may show only while the hosts are still away.
-    if (!(await this.#run('repair'))) this.#examined = (await examineAfter(this.#examiner, before)).examined;
+    if ((await this.#run('repair')) && (await this.#run('apply', () => this.#changes.mark())))
+      await this.#changes.awaitEffects(signal);
+    else this.#examined = (await examineAfter(this.#examiner, before)).examined;
   }
 
   /**
@@ -111,6 +117,8 @@ export class Drill {
 
   /** Call this after the measurement, because the search for defects can stall a busy lab, which would count as time to recover. */
   async conclude(): Promise<void> {
+    const changed = await this.#changes.read();
+    if (changed) this.#options.recorder.append(changed);
     if (this.#examined) await recordExamination(this.#examiner, this.#examined);
   }
 
@@ -121,8 +129,8 @@ export class Drill {
     await (this.#runbook ? this.#runbook.workshop.close() : witnesses.remove(cluster));
   }
 
-  async #run(stage: DrillStage): Promise<boolean> {
-    this.#hasFailed ||= this.#runbook !== undefined && !(await runStage(this.#runbook, stage));
+  async #run(stage: DrillStage, first?: () => Promise<void>): Promise<boolean> {
+    this.#hasFailed ||= this.#runbook !== undefined && !(await runStage(this.#runbook, stage, first));
     return !this.#hasFailed;
   }
 }

@@ -43,16 +43,13 @@ export interface Examiner extends Pick<ExecuteScenarioOptions, 'recorder' | 'clo
   readonly witnesses: Witnesses;
 }
 
-export async function examineBefore({
-  cluster,
-  without,
-  witnesses,
-  recorder,
-  clock,
-}: Examiner): Promise<ClusterExamined> {
+export async function examineBefore(
+  { cluster, without, witnesses, recorder, clock }: Examiner,
+  skipsDefects = false,
+): Promise<ClusterExamined> {
   const [etcd, defects, use] = await Promise.all([
     readEtcdViews(cluster.testbed, witnesses.secretKey),
-    without.length > 0 ? undefined : findDefectsBefore(cluster),
+    without.length > 0 || skipsDefects ? undefined : findDefectsBefore(cluster),
     readUseOfNodes(cluster),
   ]);
   const before = {

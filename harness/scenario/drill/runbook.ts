@@ -15,12 +15,20 @@ export interface RunbookContext extends Pick<ExecuteScenarioOptions, 'recorder' 
   readonly log: string;
 }
 
-/** @returns whether all commands of the stage succeeded; it stops at the first that does not */
-export async function runStage(context: RunbookContext, stage: DrillStage): Promise<boolean> {
+/**
+ * @param first runs when the hosts are ready for the commands, if the stage has any
+ * @returns whether all commands of the stage succeeded; it stops at the first that does not
+ */
+export async function runStage(
+  context: RunbookContext,
+  stage: DrillStage,
+  first?: () => Promise<void>,
+): Promise<boolean> {
   const { workshop, recorder, clock } = context;
   const steps = context.steps.filter((step) => step.stage === stage);
   if (steps.length === 0) return true;
   return workshop.session(async () => {
+    await first?.();
     for (const step of steps) {
       const untilMs = clock.now() + step.timeoutMs;
       for (const host of step.hosts ?? [undefined]) {
@@ -35,7 +43,7 @@ export async function runStage(context: RunbookContext, stage: DrillStage): Prom
 }
 
 async function runOn(
-  { workshop, log, signal }: RunbookContext,
+  { workshop, log, signal, recorder, clock }: RunbookContext,
   step: RunbookStep,
   host: string | undefined,
 ): Promise<Ending> {
@@ -43,6 +51,7 @@ async function runOn(
     const { end, exitCode, lines, missedDownloads } = await workshop.run(step, host, {
       name: step.name,
       log,
+      onTask: (name) => recorder.append({ type: 'drill.task', atMs: clock.now(), name }),
     });
     return {
       end,

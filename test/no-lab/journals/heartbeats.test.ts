@@ -84,7 +84,9 @@ test.each([
   [['api-access outage 5m in single-failures'], false],
   [['api-access outage 5m in power-off-*'], false],
 ])('with the limits %j, the default applies to a design of the user: %s', (limits, applies) => {
-  expect(defaultLimitFor(HEALTHY.run.topology, limits, 'power-off-each-host') !== undefined).toBe(applies);
+  expect(
+    defaultLimitFor(HEALTHY.run.topology, limits, { scenario: 'power-off-each-host' }) !== undefined,
+  ).toBe(applies);
 });
 
 test("holdfast's own design has no default limit", () => {

@@ -5,6 +5,7 @@ import type { NodeStateEvent, ScenarioRecord } from '../../../record/events.ts';
 import type { HeartbeatGap } from '../../result/heartbeats.ts';
 import { unaffectedNodes, ownHeartbeatGaps } from '../../timeline/heartbeats.ts';
 import {
+  baselineEndMs,
   eventsOfType,
   type InjectedFault,
   injectedFaults,
@@ -60,14 +61,14 @@ export function unaffectedNodesNotReady(record: ScenarioRecord): readonly NotRea
 }
 
 function nodesMarkedNotReady(record: ScenarioRecord): readonly NotReadyNode[] {
-  const [first] = injectedFaults(record);
-  if (!first) return [];
+  const sinceMs =
+    injectedFaults(record)[0]?.injected.fromMs ?? (record.started.applies && baselineEndMs(record));
+  if (sinceMs === undefined) return [];
   const states = sortedByTime(eventsOfType(record.events, 'node'));
   return unaffectedNodes(record).flatMap((node) => {
     const own = states.filter((state) => state.node === node && !state.deleted);
     const index = own.findIndex(
-      ({ atMs, ready }, at) =>
-        atMs > first.injected.fromMs && ready !== 'True' && own[at - 1]?.ready === 'True',
+      ({ atMs, ready }, at) => atMs > sinceMs && ready !== 'True' && own[at - 1]?.ready === 'True',
     );
     const lost = own[index];
     if (!lost) return [];
@@ -88,11 +89,12 @@ function writesSucceededForMs(record: ScenarioRecord, { fromMs, toMs }: Span): n
   return good.length * clients.definition.intervalMs;
 }
 
-/** Whether each fault lasted until every unaffected node had sent a heartbeat. */
+/** Whether each fault lasted until every unaffected node had sent a heartbeat. A change is measured until all nodes run new pods. */
 export function wereNodesHeard(record: ScenarioRecord): boolean {
   const [beats, faults] = [eventsOfType(record.events, 'heartbeat'), injectedFaults(record)];
   const isHeard = (name: string, { injected, healingMs = Infinity }: InjectedFault): boolean =>
     beats.some(({ node, atMs }) => node === name && atMs > injected.toMs && atMs < healingMs);
+  if (record.started.applies && faults.length === 0) return beats.length > 0;
   return (
     faults.length > 0 &&
     unaffectedNodes(record).every((node) => faults.every((fault) => isHeard(node, fault)))

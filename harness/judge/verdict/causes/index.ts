@@ -1,5 +1,6 @@
 // The list of all known causes. To add a cause, write its file and add it to `CAUSES`.
 import { withMistakeOfDrill } from '../drill/cause.ts';
+import { ROLLOUT_MISTAKES } from '../drill/rollout-mistakes.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { countsTowardsVerdict, type RunResultFile, type ScenarioResult } from '../../result/result.ts';
 import { unexplainedViolations } from '../violations/violations.ts';
@@ -103,7 +104,9 @@ export const CAUSES: readonly Cause[] = [
 ];
 
 /** The cause ids that holdfast.yaml can accept, in addition to the ids of hidden defects. */
-export const CAUSE_NAMES: readonly string[] = [...CAUSES, busyMachine].map(({ name }) => name);
+export const CAUSE_NAMES: readonly string[] = [...CAUSES, ...ROLLOUT_MISTAKES, busyMachine].map(
+  ({ name }) => name,
+);
 
 /** Adds the proven causes to the result, and their names to each violation that they explain. */
 export function withProvenCauses(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {

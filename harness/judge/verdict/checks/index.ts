@@ -70,6 +70,9 @@ const DRILL_CHECKS = [
   yourChecks,
 ];
 
+/** A change to a running cluster gets these checks too. */
+export const APPLY_CHECKS: readonly string[] = [vipHeldOnce.name, otherNodesReady.name];
+
 const ALL_CHECKS = [...MANDATORY_CHECKS, ...OPTIONAL_CHECKS, runbookCompleted, clusterWhole];
 
 /** Names that checks have in stored journals and baselines. */

@@ -48,7 +48,8 @@ export const limitsKept = {
   judge(record) {
     // The check of the writes applies a limit on the loss of data, and only a drill has a time to recover.
     const limits = limitsInForce(record).filter(
-      ({ kind }) => kind !== 'loss' && (kind !== 'recovery' || drillPlanOf(record)),
+      ({ kind }) =>
+        kind !== 'loss' && (kind !== 'recovery' || (drillPlanOf(record) && !record.started.applies)),
     );
     if (limits.length === 0 && record.started.limits?.length) return undefined;
     const judged = limits

@@ -13,7 +13,7 @@ import {
   overloadPeriods,
   inconclusiveIfOverloaded,
 } from '../../timeline/measurement/machine.ts';
-import { injectedFaults } from '../../timeline/scenario-view.ts';
+import { baselineEndMs, injectedFaults } from '../../timeline/scenario-view.ts';
 import { worstVerdict } from '../../result/verdict.ts';
 
 export const otherNodesReady = {
@@ -33,7 +33,7 @@ export const otherNodesReady = {
     if (!first) return pass(`Ready all the time: ${nodes.join(', ')}.`, measured);
     const starved = overloadPeriods(record);
     const silence = { fromMs: first.silentFromMs, toMs: first.atMs };
-    const faultMs = injectedFaults(record)[0]?.injected.fromMs ?? first.atMs;
+    const faultMs = injectedFaults(record)[0]?.injected.fromMs ?? baselineEndMs(record) ?? first.atMs;
     const breaches = lost.map((one): RequirementVerdict => ({
       verdict: inconclusiveIfOverloaded('fail', starved, { fromMs: one.silentFromMs, toMs: one.atMs }),
       subject: 'nodes',

@@ -4,12 +4,13 @@ import { injectionStep } from '../causes/cause.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import { injectedFaults, recordEndMs } from '../../timeline/scenario-view.ts';
 import { MISTAKES } from './mistakes.ts';
+import { ROLLOUT_MISTAKES } from './rollout-mistakes.ts';
 import { describeCommandEnd, drillCommandsOf, examinationOf } from '../../timeline/drill-view.ts';
 
 /** One mistake stands for all violations of a drill, because the others follow from it. */
 export function withMistakeOfDrill(record: ScenarioRecord, result: ScenarioResult): ScenarioResult {
   const { violations } = result;
-  const [found] = MISTAKES.flatMap(({ prove, ...mistake }) => {
+  const [found] = (record.started.applies ? ROLLOUT_MISTAKES : MISTAKES).flatMap(({ prove, ...mistake }) => {
     const proof = violations && prove(record);
     return proof === undefined ? [] : { mistake, proof };
   });
@@ -25,7 +26,10 @@ export function withMistakeOfDrill(record: ScenarioRecord, result: ScenarioResul
     })),
   ].toSorted((one, other) => one.atMs - other.atMs);
   const proven = steps.some(({ text }) => text === proof) ? steps : [...steps, { atMs, text: proof }];
-  const effectMs = Math.max(0, atMs - (faults[0]?.injected.fromMs ?? atMs));
+  const effectMs = Math.max(
+    0,
+    atMs - (faults[0]?.injected.fromMs ?? drillCommandsOf(record)[0]?.fromMs ?? atMs),
+  );
   return {
     ...result,
     violations: violations.map((one) => ({ ...one, causes: [mistake.name] })),

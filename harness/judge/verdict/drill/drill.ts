@@ -5,6 +5,7 @@ import { MAX_PAUSE_MS } from '../../../record/failure-groups.ts';
 import { limitsInForce } from '../../promise/limits-in-force.ts';
 import { injectedFaults, probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../../timeline/outages.ts';
+import { appliedOf } from './applied.ts';
 import { dataLossOf } from './data-loss.ts';
 import type { DrillResult, WholePart } from '../../result/drill.ts';
 import { drillCommandsOf, drillPlanOf, examinationOf, failedCommandOf } from '../../timeline/drill-view.ts';
@@ -16,7 +17,8 @@ export function drillResultOf(record: ScenarioRecord): DrillResult | undefined {
   if (!plan) return undefined;
   const whole = wholePartsOfRecord(record);
   return {
-    recovery: recoveryOf(record),
+    applied: appliedOf(record),
+    recovery: record.started.applies ? undefined : recoveryOf(record),
     loss: dataLossOf(record),
     isWhole: isWhole(whole),
     whole,
@@ -31,7 +33,14 @@ export function examinationsOf(record: ScenarioRecord): Examinations | undefined
   // After a step that failed, holdfast does not wait for pods to start.
   const unawaited = failedCommandOf(record) && { nodesWithoutPod: undefined, workloads: undefined };
   return (
-    before && after && { topology: record.run.topology, without, before, after: { ...after, ...unawaited } }
+    before &&
+    after && {
+      topology: record.run.topology,
+      without,
+      isSearchedLater: record.started.applies === 'commit',
+      before,
+      after: { ...after, ...unawaited },
+    }
   );
 }
 

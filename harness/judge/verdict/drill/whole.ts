@@ -7,6 +7,8 @@ import type { WholePart } from '../../result/drill.ts';
 export interface Examinations {
   readonly topology: Description;
   readonly without: readonly string[];
+  /** Set if the run itself searches the cluster for defects afterwards. */
+  readonly isSearchedLater?: boolean;
   readonly before: ClusterExamined;
   readonly after: ClusterExamined;
 }
@@ -168,6 +170,8 @@ function judgeRedundancy(examined: Examinations): Finding {
   if (problem !== undefined) return { holds: false, text: problem };
   if (!after.unmet) return { text: 'the redundancy was not checked' };
   if (without.length > 0) return { holds: true, text: `everything works without ${formatNameList(without)}` };
+  if (examined.isSearchedLater)
+    return { holds: true, text: 'etcd has all its members, and the cluster is steady' };
   if (!before.defects || !after.defects) return { text: 'the cluster was not searched for new defects' };
   return { holds: true, text: 'the redundancy is what it was' };
 }

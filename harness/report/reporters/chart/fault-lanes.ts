@@ -2,6 +2,7 @@
 import { describeCommandEnd, drillCommandsOf } from '../../../judge/timeline/drill-view.ts';
 import type { CheckResult } from '../../../judge/result/result.ts';
 import { eventsOfType, faultLifecycles } from '../../../judge/timeline/scenario-view.ts';
+import { appliedOf } from '../../../judge/verdict/drill/applied.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import type { ChartLane } from '../../chart.ts';
 import { type TimeAxis, type LaneStateChange, createSpan, spansFromStateChanges } from './axis.ts';
@@ -19,14 +20,27 @@ export function injectionLanes(record: ScenarioRecord, axis: TimeAxis): ChartLan
   });
 }
 
-/** Builds the lane with the user's commands in a drill. */
-export function runbookLane(record: ScenarioRecord, axis: TimeAxis): ChartLane {
+/** Builds the lane with the user's commands in a drill, and for a change, the lanes with its steps and restarts. */
+export function runbookLanes(record: ScenarioRecord, axis: TimeAxis): ChartLane[] {
   const spans = drillCommandsOf(record).map((command) => {
     const { fromMs, toMs = axis.endMs, end = 'succeeded', name } = command;
     const label = command.toMs === undefined ? name : describeCommandEnd(command);
     return createSpan(axis, fromMs, toMs, end === 'succeeded' ? 'info' : 'bad', label);
   });
-  return { name: 'Runbook', spans };
+  const applied = appliedOf(record);
+  if (!applied) return [{ name: 'Runbook', spans }];
+  const { steps, restarts } = applied;
+  return [
+    { name: 'Your commands', spans },
+    {
+      name: 'Step',
+      spans: steps.map(({ name, fromMs, toMs }) => createSpan(axis, fromMs, toMs, 'info', name)),
+    },
+    ...[...Map.groupBy(restarts, ({ host }) => host)].map(([host, own]) => ({
+      name: `Restart on ${host}`,
+      spans: own.map(({ name, atMs }) => createSpan(axis, atMs, atMs, 'info', `${name} starts`)),
+    })),
+  ];
 }
 
 /** Builds a lane for each check that failed or was undecided during a particular period. */

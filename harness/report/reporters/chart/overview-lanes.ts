@@ -10,7 +10,7 @@ import { API_CLIENT_SERIES_FILTERS, isNodePortClientSeries } from '../../../reco
 import { formatRoundedTimeRange } from '../../../util/text.ts';
 import type { ChartLane, LaneSpan, SpanKind } from '../../chart.ts';
 import { type TimeAxis, spansFromStateChanges, type LaneStateChange } from './axis.ts';
-import { runbookLane } from './fault-lanes.ts';
+import { runbookLanes } from './fault-lanes.ts';
 
 export interface DetailLanes {
   readonly faults: readonly ChartLane[];
@@ -43,7 +43,7 @@ export function overviewLanes(record: ScenarioRecord, axis: TimeAxis, details: D
   );
   return [
     ...packIntoLanes('Fault', faults),
-    runbookLane(record, axis),
+    ...runbookLanes(record, axis),
     { name: 'Change', spans: spanEndsAsPoints(changes) },
     ...[...own.keys()]
       .slice(0, MAX_CUSTOM_PROBE_LANES)

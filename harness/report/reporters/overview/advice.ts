@@ -152,8 +152,13 @@ function adviceWithoutCause(
 }
 
 /** The design promises nothing in a drill, so the advice is about the runbook. */
-function adviceForDrill({ whole, recovery }: DrillResult, isDataHarmed: boolean): Advice {
+function adviceForDrill({ whole, recovery, applied }: DrillResult, isDataHarmed: boolean): Advice {
   const read = 'The report has each step, with its time and its output.';
+  if (applied)
+    return {
+      why: 'There is no known cause',
+      what: `Compare the steps and the restarts with the outage. ${read}`,
+    };
   const lacking = whole.find(({ holds }) => holds === false);
   if (isDataHarmed)
     return { why: 'The recovery lost or damaged data', what: `Check which backup it restores. ${read}` };

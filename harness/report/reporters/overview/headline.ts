@@ -5,6 +5,7 @@ import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts'
 import { isAccepted } from '../../../judge/verdict/violations/violations.ts';
 import { capitalize, pluralize, withoutFullStop } from '../../../util/text.ts';
 import { describeRegression } from '../../trend/regression-words.ts';
+import { describeApplying } from '../drill-lines.ts';
 import { failureSubject } from './failure-names.ts';
 import { describeViolation, limitOf } from './rows.ts';
 import type { RunFacts } from './run-facts.ts';
@@ -70,6 +71,11 @@ function owner({ isAboutApplication }: RunFacts): string {
 
 function subjectOf({ set, label, scenario }: Trial, { report }: RunFacts): string {
   const [only, ...others] = set ? [set] : (scenario.impact ?? []);
+  const applying = describeApplying(scenario);
+  if (applying !== undefined)
+    return only?.faults.length
+      ? `${applying} after ${failureSubject(only.faults, report.topology)}`
+      : applying;
   return only && only.faults.length > 0 && others.length === 0
     ? failureSubject(only.faults, report.topology)
     : scenario.title === undefined

@@ -55,7 +55,9 @@ export function pictureOfTrial(
       healedAtMs > set.fromMs && injectedAtMs < (set.repairMs ?? Infinity),
   );
   const originMs =
-    faults.find(({ injectedAtMs = 0 }) => injectedAtMs >= set.fromMs)?.injectedAtMs ?? set.fromMs;
+    faults.find(({ injectedAtMs = 0 }) => injectedAtMs >= set.fromMs)?.injectedAtMs ??
+    scenario.drill?.applied?.steps[0]?.fromMs ??
+    set.fromMs;
   const toMs = set.repairMs ?? Math.max(...faults.map(({ healedAtMs = Infinity }) => healedAtMs));
   const label = set.faults
     .map(
@@ -118,7 +120,7 @@ export function pictureOf(report: RunReport, subject: PictureSubject): Picture |
   const active = clipped(activeNodeSpans(chart));
   const lanes = [
     { name: events.name, spans: clipped(events.spans) },
-    { name: 'Runbook', spans: clipped(runbookSpans(scenario)) },
+    { name: scenario.drill?.applied ? 'Your commands' : 'Runbook', spans: clipped(runbookSpans(scenario)) },
     // The lane says nothing if the same node stays active while another client is down.
     {
       name: 'Active node',
@@ -143,7 +145,7 @@ export function pictureOf(report: RunReport, subject: PictureSubject): Picture |
 /** Single steps are too short for a label, so the steps of the repair that succeeded are drawn as one. */
 function runbookSpans({ drill }: ScenarioResult): PictureSpan[] {
   const steps = drill?.commands.filter(({ stage }) => stage !== 'before') ?? [];
-  const done = steps.filter(({ end, stage }) => end === 'succeeded' && stage === 'repair');
+  const done = steps.filter(({ end, stage }) => end === 'succeeded' && stage !== 'after');
   const [first, last] = [done[0], done.at(-1)];
   const failed = steps.filter(({ end }) => end !== 'succeeded');
   return [

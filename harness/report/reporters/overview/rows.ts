@@ -6,13 +6,12 @@ import { violationSubjectName } from '../../../judge/timeline/clients.ts';
 import { classifyFault, failureLabel } from '../../../judge/timeline/fault-labels.ts';
 import { hasOutage, type Loss, lossOf, shownLengthMs, neededRepair } from '../../../judge/account/losses.ts';
 import { provesNothing, type Trial, type ViolationWithScenario } from '../../../judge/account/trials.ts';
-import { DEFAULT_LIMIT, parseLimit } from '../../../judge/promise/limits.ts';
 import { scenarioDisplayName } from '../../../judge/result/result.ts';
 import { isAboutApplication } from '../../../judge/verdict/violations/violations.ts';
-import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
+import { API_ACCESS_CAPABILITIES, DEFAULT_API_OUTAGE_MS } from '../../../record/capabilities.ts';
 import { capitalize } from '../../../util/text.ts';
 import type { RunReport } from '../../report.ts';
-import { drillLines } from '../drill-lines.ts';
+import { describeApplying, drillLines } from '../drill-lines.ts';
 import { toElementId } from '../sections/blocks.ts';
 import { deduplicateViolations, describeViolationAcceptance } from '../worst-news.ts';
 import { plainLabel } from './failure-names.ts';
@@ -27,6 +26,8 @@ const NO_OUTAGE_ALLOWED = { text: 'the design allows no outage', ms: 0 };
 
 /** The title of the user's test comes before holdfast's name for the failure. */
 export function trialLabel({ label, set, scenario }: Trial, topology?: Description): string {
+  const applying = describeApplying(scenario);
+  if (applying !== undefined) return capitalize(applying);
   return scenario.title ?? (set?.label ? plainLabel(label, topology) : label);
 }
 
@@ -35,7 +36,7 @@ function trialRemark(
   topology?: Description,
 ): string | undefined {
   if (!set?.label) return undefined;
-  return title === undefined ? drill && `drill ${name}` : plainLabel(set.label, topology);
+  return title === undefined && !drill?.applied ? drill && `drill ${name}` : plainLabel(set.label, topology);
 }
 
 export function trialLink({ scenario }: Pick<Trial, 'scenario'>): string {
@@ -82,7 +83,7 @@ export function limitOf({ loss, violations, scenario }: Trial): OverviewRow['lim
     const isDefault =
       scenario.hasDefaultLimit &&
       API_ACCESS_CAPABILITIES.has(client.capability) &&
-      userLimitMs === parseLimit(DEFAULT_LIMIT).value;
+      userLimitMs === DEFAULT_API_OUTAGE_MS;
     // The design's promise says more about an outage that kept the default.
     if (!isDefault || isUsersBroken)
       return {

@@ -31,7 +31,7 @@ export function collectRunFacts(report: RunReport): RunFacts {
     failures: worstOfEachFailure(measured),
     isAboutApplication,
     losses,
-    costliestDrill: costliest?.scenario.drill && costliest,
+    costliestDrill: costliest?.scenario.drill?.applied ? undefined : costliest?.scenario.drill && costliest,
     comparison: checkRunForRegressions(toTrendRun(result), earlier, baseline),
   };
 }

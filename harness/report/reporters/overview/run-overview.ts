@@ -121,7 +121,7 @@ function whyDrillFails({ scenario: { drill }, violations }: Trial): string[] {
 
 /** A drill never folds away, because its figures are the reason for running it. */
 function isPass({ result, scenario }: Trial): boolean {
-  return result === 'survives' || (result === 'recovers' && !scenario.drill);
+  return (result === 'survives' || result === 'recovers') && !scenario.drill;
 }
 
 function isWorse({ label }: Trial, { comparison, trials, report }: RunFacts): boolean {

@@ -62,7 +62,7 @@ export function runWarnings(report: RunReport): ReportBlock[] {
     factsBlock(['Not checked', ...(userFiles?.notChecked ?? [])]),
     paragraphBlock(...[describeUntested(report.topology) ?? []].flat()),
     paragraphBlock(
-      ...(results.some(({ drill }) => drill)
+      ...(results.some(({ drill }) => drill && !drill.applied)
         ? [{ text: 'The record of the drill, for filing, is drill.md.', href: 'drill.md' }]
         : []),
       ...leftOutOfLimitsLines(results),
