@@ -181,7 +181,7 @@ function expectLongestShown({ violations = [], watched }: ScenarioResult, screen
   // An outage that the repair ended, or that did not end, has no length to show.
   const isRepaired = all.some(({ disruption }) => disruption?.end === 'with the repair');
   const isEndless =
-    (isRepaired && /until (the repair|someone repairs)/.test(text)) ||
+    (isRepaired && /until (the repair|someone repairs)|during the fault, and for/.test(text)) ||
     (violations.some(({ disruption }) => disruption?.end === 'not ended') &&
       text.includes('with no recovery'));
   const outages = isEndless ? [] : all;
