@@ -7,7 +7,7 @@ import { FAULTS } from '../../faults/index.ts';
 import { busyMachine } from '../../judge/verdict/causes/busy-machine.ts';
 import { CAUSES } from '../../judge/verdict/causes/index.ts';
 import { CHECKS_BY_NAME } from '../../judge/verdict/checks/index.ts';
-import { MISTAKES } from '../../judge/verdict/drill/mistakes.ts';
+import { type Mistake, MISTAKES } from '../../judge/verdict/drill/mistakes.ts';
 import { ROLLOUT_MISTAKES } from '../../judge/verdict/drill/rollout-mistakes.ts';
 import { type LintRule, LINT_RULES } from '../../lint/index.ts';
 import { PROFILES, RELEASE_PROFILE_NAME } from '../../lab/images/profiles/index.ts';
@@ -99,14 +99,8 @@ const CATALOGUE_READERS: CatalogueReaders = {
       name,
       summary: `${title}. ${explanation}`,
     })),
-    ...MISTAKES.map(({ name, title, explanation, remedy }) => ({
-      name,
-      summary: `In a drill: ${title}. ${explanation} Remedy: ${remedy}`,
-    })),
-    ...ROLLOUT_MISTAKES.map(({ name, title, explanation, remedy }) => ({
-      name,
-      summary: `In a rollout: ${title}. ${explanation} Remedy: ${remedy}`,
-    })),
+    ...listMistakes('drill', MISTAKES),
+    ...listMistakes('rollout', ROLLOUT_MISTAKES),
   ],
   reporters: () => REPORTERS.map(({ name, summary }) => ({ name, summary })),
   topologies: () => listTopologies().map((name) => ({ name, summary: topologySummary(name) })),
@@ -206,4 +200,11 @@ function describeParameters(parameters: NonNullable<Fault['parameters']>): strin
     return `${name}=${[...(value === undefined ? [] : [String(value)]), ...others].join('|')}`;
   });
   return described.length === 0 ? '' : ` (${described.join(', ')})`;
+}
+
+function listMistakes(kind: string, mistakes: readonly Mistake[]): { name: string; summary: string }[] {
+  return mistakes.map(({ name, title, explanation, remedy }) => ({
+    name,
+    summary: `In a ${kind}: ${title}. ${explanation} Remedy: ${remedy}`,
+  }));
 }

@@ -33,6 +33,12 @@ export function failedCommandOf(record: ScenarioRecord): DrillCommand | undefine
   return drillCommandsOf(record).find(({ end = 'succeeded' }) => end !== 'succeeded');
 }
 
+/** Returns undefined if no command has failed. */
+export function describeFailedCommand(record: ScenarioRecord): string | undefined {
+  const failed = failedCommandOf(record);
+  return failed && describeCommandEnd(failed);
+}
+
 /** Returns a text such as "repair[0] (restore.sh) on cp-1 failed with exit code 1". */
 export function describeCommandEnd({
   name,

@@ -22,7 +22,7 @@ function sh(cwd: string, script: string): string {
 }
 
 /** @param base the lab.yaml of the only commit, if it has one */
-function repository(base: string | undefined, now = LAB): string {
+function repository(base: string | undefined): string {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-base-test-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const folder = join(root, 'repository/infra');
@@ -32,7 +32,7 @@ function repository(base: string | undefined, now = LAB): string {
     folder,
     `echo old > install.sh; echo password > .gitignore; echo word > password; cd ..; git init -q; ${COMMIT}`,
   );
-  writeFileSync(join(folder, 'lab.yaml'), now);
+  writeFileSync(join(folder, 'lab.yaml'), LAB);
   writeFileSync(join(folder, 'install.sh'), 'new\n');
   return folder;
 }

@@ -13,10 +13,9 @@ const LATE_EFFECT_MS = 20_000;
 const RELOADING_PROGRAMS = ['haproxy', 'nginx'];
 const PROGRAMS = [
   ...RELOADING_PROGRAMS,
-  ...'etcd kube-apiserver kube-controller-manager kube-scheduler kube-proxy kube-vip keepalived kubelet containerd'.split(
-    ' ',
-  ),
-  ...'k0s k3s-server k3s-agent rke2 kubelite'.split(' '),
+  ...['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy'],
+  ...['kube-vip', 'keepalived', 'kubelet', 'containerd'],
+  ...['k0s', 'k3s-server', 'k3s-agent', 'rke2', 'kubelite'],
 ];
 
 /** Prints "file" or "program", the age of the change in seconds, and the name. /etc comes first, because a package changes many files. */

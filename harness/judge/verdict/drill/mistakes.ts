@@ -6,7 +6,7 @@ import { ledgerWritesOf } from '../../timeline/ledger.ts';
 import { injectedFaults } from '../../timeline/scenario-view.ts';
 import { dataLossOf, describeDataLoss, hasLostWritesFromBefore, isWithinLimit } from './data-loss.ts';
 import { examinationsOf } from './drill.ts';
-import { describeCommandEnd, failedCommandOf } from '../../timeline/drill-view.ts';
+import { describeFailedCommand, failedCommandOf } from '../../timeline/drill-view.ts';
 import {
   describeMembership,
   describeNewDefect,
@@ -191,10 +191,7 @@ const commandFailed: Mistake = {
   title: 'A step of the runbook fails',
   explanation: 'The drill ends at the first command that fails or runs into its timeout.',
   remedy: 'There is no known cause. Read the last lines of the step, and correct it.',
-  prove(record) {
-    const failed = failedCommandOf(record);
-    return failed && describeCommandEnd(failed);
-  },
+  prove: describeFailedCommand,
 };
 
 const staleBackup: Mistake = {

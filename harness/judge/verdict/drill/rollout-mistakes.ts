@@ -2,13 +2,15 @@
 import { hostsWithRole } from '../../../domain/description.ts';
 import type { HostChange, ScenarioRecord } from '../../../record/events.ts';
 import { formatNameList } from '../../../util/text.ts';
-import { describeCommandEnd, failedCommandOf } from '../../timeline/drill-view.ts';
+import { describeFailedCommand } from '../../timeline/drill-view.ts';
 import { probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { type Span, spanLengthMs } from '../../timeline/span.ts';
 import { vipHeldOnce } from '../checks/vip-held-once.ts';
 import { appliedOf, CHANGE_SLACK_MS, lastBefore, longestApiOutageOf, stepAt } from './applied.ts';
 import type { Mistake } from './mistakes.ts';
 import { hostsOf } from './whole.ts';
+
+type Server = 'etcd' | 'kube-apiserver';
 
 interface Restarts {
   /** A clause such as "etcd restarted on cp-1 and cp-2 during the outage". */
@@ -18,7 +20,7 @@ interface Restarts {
 }
 
 /** Returns the restarts of a program during the longest outage, if they left too few hosts to serve. */
-function restartsInOutage(record: ScenarioRecord, program: 'etcd' | 'kube-apiserver'): Restarts | undefined {
+function restartsInOutage(record: ScenarioRecord, program: Server): Restarts | undefined {
   const [applied, outage] = [appliedOf(record), longestApiOutageOf(record)];
   if (!applied || !outage) return undefined;
   const own = applied.restarts.filter(
@@ -36,15 +38,17 @@ function restartsInOutage(record: ScenarioRecord, program: 'etcd' | 'kube-apiser
   return { text: `${program} restarted on ${hostsOf(own)} during the outage`, isOneStep: steps.size === 1 };
 }
 
+function describeRestartsByOneStep(record: ScenarioRecord, program: Server): string | undefined {
+  const found = restartsInOutage(record, program);
+  return found?.isOneStep ? found.text : undefined;
+}
+
 const stepFailed: Mistake = {
   name: 'apply-step-failed',
   title: 'A step fails on the running cluster',
   explanation: 'Commands that install a new cluster can fail on one that exists, and leave it half changed.',
   remedy: 'Read the last lines of the step, and make it work on hosts that are installed already.',
-  prove(record) {
-    const failed = failedCommandOf(record);
-    return failed && describeCommandEnd(failed);
-  },
+  prove: describeFailedCommand,
 };
 
 const etcdTogether: Mistake = {
@@ -53,10 +57,7 @@ const etcdTogether: Mistake = {
   explanation: 'Without a majority of its members, etcd takes no request.',
   remedy:
     'Change one member at a time (serial: 1 in Ansible), and go on only when its new process answers /health.',
-  prove(record) {
-    const found = restartsInOutage(record, 'etcd');
-    return found?.isOneStep ? found.text : undefined;
-  },
+  prove: (record) => describeRestartsByOneStep(record, 'etcd'),
 };
 
 const apiserversTogether: Mistake = {
@@ -66,10 +67,7 @@ const apiserversTogether: Mistake = {
     'An apiserver restarts as soon as its manifest changes, so a task that runs on all nodes at once leaves none.',
   remedy:
     'Change one node at a time (serial: 1 in Ansible), and go on only when its new apiserver answers /readyz.',
-  prove(record) {
-    const found = restartsInOutage(record, 'kube-apiserver');
-    return found?.isOneStep ? found.text : undefined;
-  },
+  prove: (record) => describeRestartsByOneStep(record, 'kube-apiserver'),
 };
 
 const noWait: Mistake = {
