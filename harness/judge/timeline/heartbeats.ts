@@ -12,6 +12,9 @@ import { eventsOfType, injectedFaults, probeSeriesOf } from './scenario-view.ts'
 import { clipSpans, type Span, totalSpanMs } from './span.ts';
 import { sortedByTime } from './streaks.ts';
 
+/** The start of a process is known only this well. */
+const RESTART_SLACK_MS = 1_500;
+
 /**
  * Returns the nodes that are no fault's target and can reach every working control-plane node. Empty if the control-plane nodes cannot
  * reach each other, because a node may then depend on an apiserver without a quorum.
@@ -32,15 +35,31 @@ export function nodesSparedBy(faults: readonly FaultPrepared[], topology: Descri
     .filter((name) => !targets.has(name) && reachesAll(name));
 }
 
-/** A change that restarts a node's apiserver or etcd member hits that node as a fault would: with kubeadm, its kubelet uses no other. */
-export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
-  const restarts = eventsOfType(record.events, 'drill.changed').flatMap((one) => one.restarts);
+export function nodesSparedByFaults(record: ScenarioRecord): readonly string[] {
   return nodesSparedBy(
     injectedFaults(record).map(({ prepared }) => prepared),
     record.run.topology,
-  ).filter(
-    (node) =>
-      !restarts.some(({ host, name }) => host === node && (name === 'kube-apiserver' || name === 'etcd')),
+  );
+}
+
+/** Returns when a change has started a node's apiserver or etcd member again. With kubeadm, its kubelet uses no other. */
+function restartsOfOwnServers({ events }: ScenarioRecord, node: string): readonly number[] {
+  return eventsOfType(events, 'drill.changed')
+    .flatMap(({ restarts }) => restarts)
+    .filter(({ host, name }) => host === node && (name === 'kube-apiserver' || name === 'etcd'))
+    .map(({ atMs }) => atMs);
+}
+
+/** Returns the nodes that neither a fault nor a change has hit at any time. */
+export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
+  return nodesSparedByFaults(record).filter((node) => restartsOfOwnServers(record, node).length === 0);
+}
+
+/** Whether a node was silent while it waited for its own server, and was back within a grace period of that server's start. */
+export function isSilenceOfRestart(record: ScenarioRecord, node: string, { fromMs, toMs }: Span): boolean {
+  const graceMs = nodeGraceMs(record.run.topology);
+  return restartsOfOwnServers(record, node).some(
+    (atMs) => fromMs <= atMs && atMs <= toMs + RESTART_SLACK_MS && toMs <= atMs + graceMs,
   );
 }
 
@@ -122,5 +141,6 @@ function isExpectedToReport(record: ScenarioRecord, node: string, { fromMs, toMs
   const states = eventsOfType(record.events, 'node').filter((one) => one.node === node && one.atMs <= toMs);
   const before = states.findLast(({ atMs }) => atMs <= fromMs) ?? states[0];
   if (before?.ready !== 'True' || before.cordoned || states.at(-1)?.deleted) return false;
-  return record.started.changedByOthers === true || unaffectedNodes(record).includes(node);
+  if (record.started.changedByOthers) return true;
+  return nodesSparedByFaults(record).includes(node) && !isSilenceOfRestart(record, node, { fromMs, toMs });
 }

@@ -48,6 +48,21 @@ test.each(['apiservers-in-turn', 'etcd-in-turn'])(
   },
 );
 
+test.each([
+  ['long before its silence', -100_000],
+  ['long after its silence', 100_000],
+  ['more than a grace period before it is heard', -45_500],
+])('a node is not excused by an apiserver that starts %s', (_, shiftMs) => {
+  const record = recordOf('apiservers-in-turn');
+  const restarts = record.events
+    .flatMap((event) => (event.type === 'drill.changed' ? event.restarts : []))
+    .map((one) => (one.host === 'cp-3' ? { ...one, atMs: one.atMs + shiftMs } : one));
+  const { violations = [] } = judgeScenario(changedAs(record, { restarts }));
+  expect(violations.map(({ explanation }) => explanation)).toEqual([
+    expect.stringMatching(/^cp-3 sent no heartbeat/),
+  ]);
+});
+
 test('nothing is said to be unchanged unless every host was read', () => {
   const isUnchanged = (record: ScenarioRecord) => judgeScenario(record).drill?.applied?.isUnchanged;
   const records = [

@@ -3,7 +3,12 @@
 import { clusterTimerOf, nodeGraceMs } from '../../../domain/facts.ts';
 import type { NodeStateEvent, ScenarioRecord } from '../../../record/events.ts';
 import type { HeartbeatGap } from '../../result/heartbeats.ts';
-import { unaffectedNodes, ownHeartbeatGaps } from '../../timeline/heartbeats.ts';
+import {
+  isSilenceOfRestart,
+  nodesSparedByFaults,
+  ownHeartbeatGaps,
+  unaffectedNodes,
+} from '../../timeline/heartbeats.ts';
 import {
   baselineEndMs,
   eventsOfType,
@@ -65,19 +70,20 @@ function nodesMarkedNotReady(record: ScenarioRecord): readonly NotReadyNode[] {
     injectedFaults(record)[0]?.injected.fromMs ?? (record.started.applies && baselineEndMs(record));
   if (sinceMs === undefined) return [];
   const states = sortedByTime(eventsOfType(record.events, 'node'));
-  return unaffectedNodes(record).flatMap((node) => {
+  return nodesSparedByFaults(record).flatMap((node) => {
     const own = states.filter((state) => state.node === node && !state.deleted);
-    const index = own.findIndex(
-      ({ atMs, ready }, at) => atMs > sinceMs && ready !== 'True' && own[at - 1]?.ready === 'True',
-    );
-    const lost = own[index];
-    if (!lost) return [];
-    const silentFromMs = lost.atMs - (nodeMonitorGraceMs(record) ?? 0);
-    const isAlone =
-      writesSucceededForMs(record, { fromMs: silentFromMs, toMs: lost.atMs }) >= KUBELET_LEASE_RENEWAL_MS;
-    const readyAgainMs = own.slice(index).find(({ ready }) => ready === 'True')?.atMs;
-    const { ready, reason, atMs } = lost;
-    return [{ node, ready, reason, atMs, silentFromMs, readyAgainMs, isAlone }];
+    const losses = own.flatMap(({ atMs, ready, reason }, index) => {
+      if (atMs <= sinceMs || ready === 'True' || own[index - 1]?.ready !== 'True') return [];
+      const silentFromMs = atMs - (nodeMonitorGraceMs(record) ?? 0);
+      const readyAgainMs = own.slice(index).find((later) => later.ready === 'True')?.atMs;
+      return isSilenceOfRestart(record, node, { fromMs: silentFromMs, toMs: readyAgainMs ?? Infinity })
+        ? []
+        : { node, ready, reason, atMs, silentFromMs, readyAgainMs };
+    });
+    return losses.slice(0, 1).map((lost) => {
+      const silence = { fromMs: lost.silentFromMs, toMs: lost.atMs };
+      return { ...lost, isAlone: writesSucceededForMs(record, silence) >= KUBELET_LEASE_RENEWAL_MS };
+    });
   });
 }
 

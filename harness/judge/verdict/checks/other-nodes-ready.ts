@@ -21,9 +21,9 @@ export const otherNodesReady = {
   question: 'Did the nodes that no fault affected stay Ready, and send a heartbeat within each grace period?',
   limit: 'nodes without a fault stay Ready',
   judge(record) {
-    const nodes = unaffectedNodes(record);
     const all = unaffectedNodesNotReady(record);
     const lost = all.filter(({ isAlone }) => isAlone);
+    const nodes = [...new Set([...unaffectedNodes(record), ...lost.map(({ node }) => node)])];
     // If the API was down for all clients, other checks judge that outage.
     const canBeJudged =
       lost.length > 0 || (all.length === 0 && (wereNodesHeard(record) || lastedPastNodeGrace(record)));
