@@ -63,6 +63,22 @@ export function isSilenceOfRestart(record: ScenarioRecord, node: string, { fromM
   );
 }
 
+/**
+ * Whether a fault that stopped the node's kubelet has ended, and the node has sent no heartbeat since. A host that boots opens kubelet's
+ * port only after some seconds (cases/kubelet-of-an-earlier-fault).
+ */
+export function isKubeletStarting(record: ScenarioRecord, node: string, atMs: number): boolean {
+  const lastMs = eventsOfType(record.events, 'heartbeat').findLast(
+    (one) => one.node === node && one.atMs <= atMs,
+  )?.atMs;
+  return injectedFaults(record).some(
+    ({ prepared, healingMs = Infinity }) =>
+      (lastMs ?? Infinity) < healingMs &&
+      healingMs <= atMs &&
+      !damageFromFaults(prepared).runsProcess(node, 'kubelet'),
+  );
+}
+
 /** Returns undefined if the record has no heartbeats. */
 export const heartbeatsOf = memoize(
   (record: ScenarioRecord): HeartbeatResult | undefined => {

@@ -205,3 +205,21 @@ test('an unready apiserver is excused only if it accepted the next write', () =>
     probeSeriesOf(one).some((series) => excuseUnreadyButServing(one, series));
   expect([record, failing(record, 'api-write', [0, Infinity])].map(isExcused)).toEqual([true, false]);
 });
+
+test('a kubelet may refuse requests only from the end of its own fault until its first heartbeat', () => {
+  const record = caseRecord('kubelet-of-an-earlier-fault');
+  const asked = (node: string, shiftMs: number): ScenarioRecord =>
+    changed(record, (event) =>
+      event.type === 'survivor.asked' && event.answers.some(({ outcome }) => outcome !== 'ok')
+        ? {
+            ...event,
+            fromMs: event.fromMs + shiftMs,
+            atMs: event.atMs + shiftMs,
+            answers: event.answers.map((one) => (one.outcome === 'ok' ? one : { ...one, about: node })),
+          }
+        : event,
+    );
+  // cp-1 is heard 6.2 s after the request.
+  const edits = [asked('cp-1', 6_000), asked('cp-1', 6_500), asked('worker-2', 0)];
+  expect(edits.map(verdictOf)).toEqual(['pass', 'fail', 'fail']);
+});

@@ -2,6 +2,7 @@
 import { pluralize, formatNameList, joinAsSentences } from '../../../util/text.ts';
 import { type Check, pass } from '../check.ts';
 import { FAILED_TEST_TEXTS } from '../../../lint/defects/failed-test-texts.ts';
+import { isKubeletStarting } from '../../timeline/heartbeats.ts';
 import { triggeredDefects } from '../../timeline/triggered-defects.ts';
 import { overloadPeriods, inconclusiveIfOverloaded } from '../../timeline/measurement/machine.ts';
 import { eventsOfType } from '../../timeline/scenario-view.ts';
@@ -13,7 +14,13 @@ export const survivorDidItsJob = {
     'After a failover, did tokens, Secrets, kubelets, aggregated APIs and webhooks work through the host that took over, and did the faults trigger none of the defects found before the run?',
   limit: 'every question answered, and no hidden defect brought out',
   judge(record) {
-    const asked = eventsOfType(record.events, 'survivor.asked');
+    const asked = eventsOfType(record.events, 'survivor.asked').map((one) => ({
+      ...one,
+      answers: one.answers.filter(
+        ({ kind, about, outcome }) =>
+          outcome === 'ok' || kind !== 'kubelet' || !isKubeletStarting(record, about, one.fromMs),
+      ),
+    }));
     const failures = [
       ...asked.flatMap(({ hosts, answers, fromMs, atMs }) => {
         const moment = { fromMs, toMs: atMs };
