@@ -26,6 +26,7 @@ async function measureBuild(signal: AbortSignal): Promise<boolean> {
   const words = [
     'run',
     'kill-apiserver',
+    '--fresh',
     '--topology',
     labOf('kubeadm'),
     '--json',

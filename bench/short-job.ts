@@ -37,7 +37,15 @@ const folder = await mkdtemp(join(tmpdir(), 'holdfast-short-job-'));
 async function secondsOf({ checkout, example, exitCode }: Job, signal: AbortSignal): Promise<Seconds> {
   process.chdir(example);
   const startedMs = performance.now();
-  const words = ['run', ...SHORT_JOB_OF_EXAMPLE, '--topology', 'lab.yaml', '--json', ...RELEASE_FLAGS];
+  const words = [
+    'run',
+    ...SHORT_JOB_OF_EXAMPLE,
+    '--topology',
+    'lab.yaml',
+    '--fresh',
+    '--json',
+    ...RELEASE_FLAGS,
+  ];
   const output = await holdfast(checkout, words, {
     signal,
     onLine: console.error,

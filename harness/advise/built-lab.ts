@@ -2,6 +2,7 @@
 import { isFolder } from '../config/folders.ts';
 import { awaitsProvision } from '../domain/topology/provision.ts';
 import { readClusterFiles } from '../config/cluster-files.ts';
+import { isBuiltFrom } from '../lab/provision/inputs.ts';
 
 export const UNBUILT_TEXT = 'your commands have not run, so their design is unknown';
 export const UNBUILT_HINT =
@@ -20,8 +21,7 @@ export async function findBuiltLab(
   // The providers are slow to load.
   const { findTestbeds } = await import('../run/testbeds/find.ts');
   const lab = (await findTestbeds(note)).find(
-    ({ descriptor: { topology } }) =>
-      !awaitsProvision(topology) && topology.provision?.digest === provision.digest,
+    ({ descriptor }) => !awaitsProvision(descriptor.topology) && isBuiltFrom(descriptor, provision),
   );
   if (lab) note(`answering from the lab ${lab.descriptor.runId}`);
   return lab?.descriptor.runId;

@@ -14,6 +14,8 @@ export interface Description {
   /** The address that clients use for the API. */
   readonly vip: { readonly address: string; readonly prefixLength: number };
   readonly hosts: readonly HostPlan[];
+  /** The hosts that a commit adds to the lab of its base. They run, but belong to the cluster only once the commit has been applied. */
+  readonly newHosts?: readonly HostPlan[];
   readonly observer: ObserverPlan;
   readonly cluster: ClusterDescription;
   /** The network of all hosts, in CIDR notation. Absent if it is unknown. */
@@ -341,4 +343,12 @@ export interface TestbedDescriptor {
   readonly createdAt: string;
   /** The description of the cluster, with the addresses shifted for this instance. */
   readonly topology: Description;
+}
+
+/** Returns the hosts of the cluster, and then those that a commit is about to add. */
+export function hostsOfLab({
+  hosts,
+  newHosts = [],
+}: Pick<Description, 'hosts' | 'newHosts'>): readonly HostPlan[] {
+  return [...hosts, ...newHosts];
 }

@@ -38,6 +38,10 @@ export interface Defect extends LintFinding {
   readonly shows?: DefectTrigger | undefined;
 }
 
+export function isDefect(finding: LintFinding): finding is Defect {
+  return finding.proof !== undefined && finding.severity !== 'note';
+}
+
 export interface DefectTrigger {
   /** The event that exposes the defect: one of the hosts takes over, is lost, or boots. */
   readonly when: 'takeover' | 'loss' | 'boot';

@@ -1,6 +1,6 @@
 // A provider creates and removes the hosts of a lab, or connects to existing hosts. It does not install Kubernetes.
 import type { Duplex, Readable } from 'node:stream';
-import type { TestbedDescriptor } from '../domain/description.ts';
+import { hostsOfLab, type TestbedDescriptor } from '../domain/description.ts';
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import type { ProgressListener } from '../util/progress.ts';
 import type { Host, Power } from './host.ts';
@@ -22,8 +22,8 @@ export interface Testbed {
    */
   cpuSeconds?(): Promise<ReadonlyMap<string, number>>;
   readonly watchdog: Watchdog;
-  /** Set if the hosts booted from the saved disks of a completely built cluster. */
-  readonly isRestored?: true;
+  /** The names of the saved disks from which the hosts booted, if they did. */
+  readonly restoredFrom?: readonly string[];
   /** Where holdfast stores its files. By default they are on the observer, in folders that belong to root. */
   readonly places?: TestbedFolders;
   /** Closes open connections, which would keep this process running. */
@@ -88,7 +88,7 @@ export interface ProvisionOptions {
   readonly signal?: AbortSignal;
   /** Creates the hosts one after another instead of in parallel. The benchmark uses this. */
   readonly sequential?: boolean;
-  /** Boot from disks that were saved under this name for the same topology and images, if there are any. */
+  /** Boot from disks that were saved under this name with the same images, if there are any. The name must never be shown. */
   readonly savedAs?: string | undefined;
 }
 
@@ -99,8 +99,8 @@ export interface Provider {
   /** Returns whether the hosts should be created from one of holdfast's Vagrant boxes. If the method is absent, they should not. */
   needsBox?(): Promise<boolean>;
   provision(options: ProvisionOptions): Promise<Testbed>;
-  /** Saves the disks of a completely built cluster. The method is absent if the provider cannot save disks. */
-  save?(testbed: Testbed, name: string): Promise<void>;
+  /** Saves the disks of a completely built cluster, and returns their names. The method is absent if the provider cannot save disks. */
+  save?(testbed: Testbed, name: string, signal: AbortSignal): Promise<readonly string[]>;
   /**
    * Starts the machine that runs the user's commands. The method is absent if the provider cannot keep a lab from production.
    * @param image by default, the one that the provider was opened with
@@ -134,6 +134,11 @@ export interface GatewayMachine {
   readonly host: Host;
   /** Starts a program there, and returns its standard input and output. */
   connect(argv: readonly string[], onEnd: () => void): Promise<Duplex>;
+}
+
+/** Returns the hosts on which the user's commands work, including those that a commit is about to add. */
+export function allHostsOf(testbed: Testbed): readonly Host[] {
+  return hostsOfLab(testbed.descriptor.topology).map(({ name }) => testbed.host(name));
 }
 
 const TESTBED_RECORDS_FOLDER = '/etc/holdfast';

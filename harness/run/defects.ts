@@ -4,8 +4,8 @@ import { snapshotThroughHosts } from '../cluster/snapshot/through-hosts.ts';
 import { surveyHost } from '../cluster/survey/host-survey.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import { applyRules } from '../lint/index.ts';
-import type { Description } from '../domain/description.ts';
-import type { Defect, LintFinding } from '../domain/finding.ts';
+import type { ClusterDescription, Description } from '../domain/description.ts';
+import { isDefect, type LintFinding } from '../domain/finding.ts';
 import { type Snapshot, valueIfRead } from '../domain/snapshot.ts';
 import { withCluster } from './testbeds/find.ts';
 
@@ -34,10 +34,16 @@ export function withDefects(
   snapshot: Snapshot | undefined,
   findings: readonly LintFinding[] | undefined,
 ): Description {
-  const defects = findings?.filter(
-    (one): one is Defect => one.proof !== undefined && one.severity !== 'note',
-  );
+  const defects = findings?.filter(isDefect);
   const read = (valueIfRead(snapshot?.hosts) ?? []).map(({ host }) => host);
   const uncheckedHosts = topology.hosts.map(({ name }) => name).filter((name) => !read.includes(name));
   return { ...topology, cluster: { ...topology.cluster, ...(defects && { defects }), uncheckedHosts } };
+}
+
+/** Adds the defects that a search has found to the surveyed cluster. */
+export function withDefectsOf(
+  surveyed: ClusterDescription,
+  { cluster: { defects, uncheckedHosts = [] } }: Description,
+): ClusterDescription {
+  return { ...surveyed, ...(defects && { defects }), ...(uncheckedHosts.length > 0 && { uncheckedHosts }) };
 }

@@ -151,7 +151,7 @@ async function prepareClusterAndRun(
   const scenarioProcess = new ScenarioProcess(join(folder.path, 'scenarios.log'), signal);
   const recorder = new RecorderProcess();
   try {
-    const { testbed: found, request, keepLabAndThrow } = await obtainTestbedForRun(planned, provider);
+    const { testbed: found, request, facts, keepLabAndThrow } = await obtainTestbedForRun(planned, provider);
     const context = { ...planned, request };
     open.testbed = found;
     if (request.topology.provision ?? request.drills) registerDownloadRecord(context, found);
@@ -160,7 +160,7 @@ async function prepareClusterAndRun(
       found.descriptor.runId !== folder.id && (await healLeftoversOfKilledRuns(context, found, lock));
     await lock.requireHeld();
     await installApplicationInLab(found, context.application, context).catch(keepLabAndThrow);
-    const survey = await surveyTestbed(context, found, provider, signal);
+    const survey = await surveyTestbed(context, found, provider, signal, facts);
     const measured = await prepareRecorderConfig(context, survey.testbed, request).catch(keepLabAndThrow);
     const [testbed] = await Promise.all([
       survey.inspected(),

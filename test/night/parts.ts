@@ -198,6 +198,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('releases', 18, 'releases'),
   onCluster('gitlab-job', 6, 'gitlab-job'),
   onCluster('own-labs', 5, 'own-labs'),
+  onCluster('saved-labs', 12, 'saved-labs'),
   { name: 'v1.4.5', minutes: 21, argv: vitest('legacy', 'test/night/legacy/') },
   // Every night, because only this part can step a clock and undo that.
   { name: 'power', minutes: 1, argv: nightTests('power/'), packages: OWN_KERNEL, when: 'every night' },

@@ -3,7 +3,7 @@ import { tasksOfShard } from '../../harness/run/shards/shards.ts';
 import type { NightPart } from './parts.ts';
 
 /** After this many consecutive seeds, every part has had its turn. */
-export const NIGHTS = 27;
+export const NIGHTS = 28;
 
 const DAY_MS = 86_400_000;
 

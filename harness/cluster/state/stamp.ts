@@ -2,7 +2,9 @@
 // the same, they would find the same. Faults that have been healed, and reboots, do not change it.
 import { createHash } from 'node:crypto';
 import { CLUSTER_PROCESS_NAMES } from '../../domain/description.ts';
+import type { Testbed } from '../../hosts/provider.ts';
 import { ignoreHttpStatus, listObjectsAtPath } from '../../kube/calls.ts';
+import { omit } from '../../util/omit.ts';
 import type { Cluster } from '../cluster.ts';
 import { MAX_PROCESS_NAME_LENGTH, readHostStates } from './host-state.ts';
 
@@ -12,8 +14,14 @@ const PROGRAMS = [...CLUSTER_PROCESS_NAMES, 'kube-proxy', 'socat'].map((name) =>
 );
 const WRITTEN_AT_BOOT = ['hosts', 'hostname', 'resolv.conf', 'nsswitch.conf'];
 
+/** Prints the flags of a host's programs, its firewall and its kernel settings. */
+const RUNNING_SETTINGS_SCRIPT = `pgrep -ax '${PROGRAMS.join('|')}' | cut -d ' ' -f 2- | LC_ALL=C sort -u
+iptables-save | grep -E '^(-A|:[A-Z]+ DROP)' | grep -vE 'KUBE-|CNI-|DOCKER' | sed 's/ \\[[0-9:]*\\]$//' | LC_ALL=C sort
+ip rule; cat /sys/class/net/e[nt]*/mtu
+cd /proc/sys/net && grep . ipv4/ip_forward ipv4/ip_nonlocal_bind ipv4/ip_local_* ipv4/conf/all/* bridge/*`;
+
 /**
- * Prints what the state of a host lacks: its files, the flags of its programs, its firewall and its kernel settings. Files count by their
+ * Prints what the state of a host lacks: its files and its running settings. Files count by their
  * time of change, because a program may still run with an edit that was reverted. Only those that each boot writes count by content.
  * Some of the files need not exist, so only the first line, which tries the programs, can fail.
  */
@@ -24,10 +32,7 @@ find /etc /usr/local /usr/bin /usr/sbin /usr/lib/cni /opt/cni /usr/lib/systemd/s
   /var/lib/kubelet/*.yaml /var/lib/kubelet/*.env /var/lib/kubelet/pki \\
   \\( -path /usr/local/lib/holdfast ${WRITTEN_AT_BOOT.map((name) => `-o -path /etc/${name}`).join(' ')} \\) -prune \\
   -o -type f -printf '%p %m %U %s %T@\\n' -o -type l -printf '%p %l\\n' | LC_ALL=C sort | sha256sum
-pgrep -ax '${PROGRAMS.join('|')}' | cut -d ' ' -f 2- | LC_ALL=C sort -u
-iptables-save | grep -E '^(-A|:[A-Z]+ DROP)' | grep -vE 'KUBE-|CNI-|DOCKER' | sed 's/ \\[[0-9:]*\\]$//' | LC_ALL=C sort
-ip rule; cat /sys/class/net/e[nt]*/mtu
-cd /proc/sys/net && grep . ipv4/ip_forward ipv4/ip_nonlocal_bind ipv4/ip_local_* ipv4/conf/all/* bridge/*
+${RUNNING_SETTINGS_SCRIPT}
 find /var/lib/containerd/io.containerd.content.v1.content/blobs ! -type d | LC_ALL=C sort | sha256sum
 true`;
 
@@ -75,6 +80,21 @@ export async function readClusterStamp(cluster: Cluster): Promise<string> {
   return createHash('sha256')
     .update(JSON.stringify([hosts, objects]))
     .digest('hex');
+}
+
+/** Returns a line for each setting that only the memory of a host holds, such as "cp-1: -A INPUT -j DROP". */
+export async function readRunningSettings(testbed: Testbed): Promise<readonly string[]> {
+  // iptables-save shows only its own tables of nftables.
+  const script = `${RUNNING_SETTINGS_SCRIPT}\nnft list tables | grep -vE '^table ip6? (filter|nat|mangle|raw)$'; true`;
+  const states = await readHostStates(testbed);
+  const ofHosts = testbed.hosts.map(async (host) => {
+    const { stdout } = await host.run(['sh', '-c', script], { timeoutMs: SCRIPT_TIMEOUT_MS });
+    // Some units fail at every boot of a container, and a HAProxy that has reloaded names its former processes.
+    const parts = omit(states.get(host.name)?.parts ?? {}, 'failed units');
+    const lines = [...Object.values(parts), stdout].join('\n').split('\n');
+    return lines.flatMap((line) => (/^$|^\S*haproxy /.test(line) ? [] : `${host.name}: ${line}`));
+  });
+  return (await Promise.all(ofHosts)).flat();
 }
 
 /** Annotations are left out too, because rollouts and leader elections change them. */

@@ -55,6 +55,9 @@ const MAX_HEARTBEAT_AGE_S = 20;
 
 export const APPLICATION_CONDITION = 'the application is ready';
 
+/** A host that a commit adds may take the VIP before the lab has been read again. */
+const knowsAllHosts = ({ newHosts }: Description): boolean => newHosts === undefined;
+
 const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = {
   /**
    * This fails if a kubelet has just started or has not reached the API recently. The API then still shows the node's old state, because a
@@ -124,6 +127,7 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
   },
   'VIP on the preferred master alone': {
     needs: ['vip'],
+    appliesTo: knowsAllHosts,
     reads: 'vip',
     check: async (cluster, inspected) => {
       const hosts = await inspected();
@@ -139,6 +143,7 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
   'API answers through the VIP': { check: (cluster) => cluster.vipError() },
   'every host sends to the holder of the VIP': {
     needs: ['vip'],
+    appliesTo: knowsAllHosts,
     check: async ({ testbed }, inspected) => {
       const observer = await readVipArpState(testbed.observer, testbed.descriptor.topology.vip.address);
       const views = [...(await inspected())].map(([name, { vip }]) => [name, vip] as const);

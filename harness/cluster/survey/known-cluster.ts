@@ -2,6 +2,7 @@
 import { posix } from 'node:path';
 import { type Testbed, testbedRecordsLocation } from '../../hosts/provider.ts';
 import type { ClusterDescription } from '../../domain/description.ts';
+import type { ClusterLinted } from '../../record/events.ts';
 import { explainError } from '../../util/errors.ts';
 import type { surveyHost } from './host-survey.ts';
 import { surveyCluster } from './survey.ts';
@@ -12,6 +13,13 @@ export interface LatestClusterDescription {
   readonly cluster: ClusterDescription;
   /** The reason why a new survey failed, if the stored description is used. */
   readonly problem?: string;
+}
+
+/** What a survey and a search for hidden defects have found in a lab. */
+export interface LabFacts {
+  readonly cluster: ClusterDescription;
+  /** The findings in a lab that was built from the user's files. */
+  readonly linted?: Omit<ClusterLinted, 'type' | 'atMs'> | undefined;
 }
 
 export async function surveyOrLoadDescription(

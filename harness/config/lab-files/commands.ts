@@ -7,7 +7,13 @@ import type { Topology } from '../../domain/topology/topology.ts';
 import { parseDurationMs } from '../../util/duration.ts';
 import { UsageError } from '../../util/errors.ts';
 import { selectHosts } from './read.ts';
-import { filesOfProvision, ignoredPathsIn, listNamedPath, type RepositoryFile } from './repository.ts';
+import {
+  filesOfProvision,
+  ignoredPathsIn,
+  listNamedPath,
+  listNamedPaths,
+  type RepositoryFile,
+} from './repository.ts';
 
 export type WrittenCommand =
   | string
@@ -21,8 +27,17 @@ export type WrittenCommand =
 const VARIABLE_NAME_PATTERN = /^[A-Z_][A-Z\d_]*$/;
 const MAX_COPY_MIB = 2048;
 
-function digestOf(files: readonly RepositoryFile[], topologyText: string): string {
-  const hash = createHash('sha256').update(topologyText);
+/**
+ * @param secret the files of which only the names count
+ * @throws UsageError if the files are too large for a lab
+ */
+export function digestOfFiles(
+  files: readonly RepositoryFile[],
+  text = '',
+  secret: readonly RepositoryFile[] = [],
+): string {
+  const hash = createHash('sha256').update(text);
+  const secretNames = new Set(secret.map(({ name }) => name));
   let bytes = 0;
   for (const { path, name } of files) {
     const status = lstatSync(path);
@@ -32,7 +47,8 @@ function digestOf(files: readonly RepositoryFile[], topologyText: string): strin
         `found more than ${MAX_COPY_MIB} MiB beside this file; list what the commands do not need in .gitignore`,
       );
     hash.update(`\0${name} ${status.mode & 0o100}\0`);
-    hash.update(status.isSymbolicLink() ? readlinkSync(path) : readFileSync(path));
+    if (!secretNames.has(name))
+      hash.update(status.isSymbolicLink() ? readlinkSync(path) : readFileSync(path));
   }
   return hash.digest('hex').slice(0, 16);
 }
@@ -87,7 +103,8 @@ export function readProvision(
   const problems: TopologyProblem[] = found.map((one) => ({ ...one, path: ['provision', ...one.path] }));
   if (problems.length > 0) return { problems };
   const [digest] = attempt(problems, ['provision'], () => [
-    digestOf(filesOfProvision({ folder, commands }), text),
+    // Journals have this digest, and are published.
+    digestOfFiles(filesOfProvision({ folder, commands }), text, listNamedPaths({ folder, commands })),
   ]);
   return { ...(digest !== undefined && { provision: { folder, commands, digest } }), problems };
 }

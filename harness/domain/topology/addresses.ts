@@ -1,5 +1,6 @@
 // Derives a lab's network and the observer's address from the hosts' addresses, if the topology sets neither.
 import ipaddr from 'ipaddr.js';
+import { hostsOfLab } from '../description.ts';
 import { isLoopbackAddress } from '../endpoint.ts';
 import type { Topology } from './topology.ts';
 
@@ -63,13 +64,9 @@ export function withUnusedObserverAddress(topology: Topology): Topology {
 }
 
 /** Returns the addresses of the control machine and of the gateway's own interface: the highest that are unused. */
-export function sideMachineAddresses({
-  network,
-  observer,
-  hosts,
-  vip,
-}: Topology): Readonly<Record<'control' | 'gateway', string>> {
-  const taken = [vip, observer, ...hosts].map(({ address }) => address);
+export function sideMachineAddresses(topology: Topology): Readonly<Record<'control' | 'gateway', string>> {
+  const { network, observer, vip } = topology;
+  const taken = [vip, observer, ...hostsOfLab(topology)].map(({ address }) => address);
   const [gateway = '', control = ''] = Array.from({ length: taken.length + 2 }, (_, index) =>
     addressBelowBroadcast(network, 2 + index),
   ).filter((address) => !taken.includes(address));

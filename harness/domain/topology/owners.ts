@@ -39,6 +39,7 @@ export function hasUserDns({ provision }: Pick<Lab, 'provision'>): boolean {
 export function describeUntested(lab: Lab): string | undefined {
   const { userFiles, provision, dns = 'none' } = lab;
   if (!userFiles || awaitsProvision(lab)) return undefined;
+  const savedOn = provision?.outcome?.savedAt?.replace(/T.*/, '');
   const supplied = [
     ...(provision?.outcome?.hasLeftCluster ? [] : ['installation of Kubernetes']),
     ...suppliedPrograms(lab).map((name) => (name === 'balancer' ? 'HAProxy' : name)),
@@ -48,6 +49,7 @@ export function describeUntested(lab: Lab): string | undefined {
   const parts = [
     ...(supplied.length > 0 ? [`your ${formatNameList(supplied)} (holdfast supplied its own)`] : []),
     ...(provision?.outcome?.untested ?? []),
+    ...(savedOn === undefined ? [] : [`a new installation (the lab booted from its disks of ${savedOn})`]),
   ];
   return parts.length > 0 ? `Not tested: ${parts.join('; ')}.` : undefined;
 }

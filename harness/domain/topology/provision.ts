@@ -18,7 +18,7 @@ export interface ProvisionPlan {
   /** The absolute path of the folder of which the lab gets a copy. */
   readonly folder: string;
   readonly commands: readonly ProvisionCommand[];
-  /** A digest of the topology, and of all files that the commands get. */
+  /** A digest of the topology, and of the files that the commands get. It leaves out the content of those under `with`. */
   readonly digest: string;
   /** What the topology leaves to be found on the hosts. Until the commands have run, the plan has placeholders for it. */
   readonly open?: { readonly vip: boolean; readonly rolesOf: readonly string[] };
@@ -37,6 +37,8 @@ export interface ProvisionOutcome {
   readonly added: readonly Supply[];
   /** What holdfast had to change or could not try, each as a phrase that completes "Not tested: …". */
   readonly untested: readonly string[];
+  /** When the disks were saved, if the lab has booted from those of an earlier build. */
+  readonly savedAt?: string;
 }
 
 /** Whether the user's commands have yet to run, so that the programs and their configuration are unknown. */

@@ -14,7 +14,7 @@ import {
 } from '../../util/steps.ts';
 import { waitFor } from '../../util/wait.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
-import { type ClusterCreationContext, runOnEachHost } from './context.ts';
+import { type ClusterCreationContext, type LabStepContext, runOnEachHost } from './context.ts';
 import { randomBootstrapToken } from './kubeadm.ts';
 import { writeCreationMarker } from './marker.ts';
 import { importImageOnMasters } from './steps/hosts.ts';
@@ -22,13 +22,12 @@ import { startObserverBalancer } from './steps/loopback.ts';
 import { clusterCreationSteps } from './steps/order.ts';
 
 /** This timeout is much longer than a boot from saved disks takes. After it, the cluster is created from scratch instead. */
-const RESTORE_TIMEOUT_MS = 120_000;
-/** A bash script that waits until the apiserver in kubelet.conf accepts connections, and then restarts kubelet. */
-const RESTART_KUBELET_SCRIPT = `server=$(sed -n 's|.*server.*https://\\([^"]*\\).*|\\1|p' /etc/kubernetes/kubelet.conf)
-until : > "/dev/tcp/\${server%:*}/\${server##*:}"; do sleep 0.2; done 2> /dev/null
-systemctl restart kubelet`;
+const RESTORE_TIMEOUT_MS = 180_000;
 
-/** Waits for the steady state of a cluster whose hosts have booted from saved disks. */
+/**
+ * Waits for the steady state of a cluster whose hosts have booted from saved disks.
+ * @throws StepError, whose cause is a WaitTimeoutError if the cluster does not come back
+ */
 export async function restoreCluster(
   lab: Testbed,
   options: RunStepsOptions & Pick<ClusterCreationContext, 'endpointImage'>,
@@ -36,7 +35,7 @@ export async function restoreCluster(
   const steady: StepWithDependencies<Testbed> = {
     name: 'cluster steady again',
     needs: [],
-    timeoutMs: RESTORE_TIMEOUT_MS,
+    timeoutMs: 3 * RESTORE_TIMEOUT_MS,
     run: async (_, signal) => {
       const limit = { timeoutMs: RESTORE_TIMEOUT_MS, intervalMs: 500, signal };
       const place = { lab, topology: requireDescribedTopology(lab.descriptor.topology), signal };
@@ -44,11 +43,13 @@ export async function restoreCluster(
       if (hasLoopbackEndpoint(place.topology)) await startObserverBalancer(place);
       const cluster = await Cluster.attach(lab);
       try {
-        const leadership = waitFor('the API', limit, async () => {
+        await waitFor('the API', limit, async () => {
+          const missing = await cluster.vipError();
+          if (missing !== undefined) return { missing };
           await cluster.endLeadership();
           return { done: undefined };
         });
-        await Promise.all([leadership, restartKubelets(lab, signal)]);
+        await restartKubelets(place);
         await waitFor('steady state', limit, createSteadyStatePoller(cluster));
       } finally {
         cluster.close();
@@ -59,16 +60,14 @@ export async function restoreCluster(
 }
 
 /**
- * Restarts each kubelet as soon as the API is up. All hosts boot at the same time, so the kubelets start before the API. Since v1.18 they
- * then back off before they list their pods again (kubernetes/kubernetes#87795), for half a minute on a busy machine. Older kubelets report
- * their static pods a minute late.
+ * All hosts boot at the same time, so the kubelets start before the API. Since v1.18 they then back off before they list their pods again
+ * (kubernetes/kubernetes#87795), for half a minute on a busy machine. Older kubelets report their static pods a minute late. A kubelet that
+ * the boot has not started stays off.
  */
-async function restartKubelets(lab: Testbed, signal: AbortSignal): Promise<void> {
-  const topology = requireDescribedTopology(lab.descriptor.topology);
-  const argv = ['bash', '-c', RESTART_KUBELET_SCRIPT];
-  const limit = { timeoutMs: RESTORE_TIMEOUT_MS, signal };
-  await runOnEachHost({ lab, topology, signal }, kubernetesNodeHosts(topology), (host) =>
-    host.run(argv, limit),
+async function restartKubelets(place: LabStepContext): Promise<void> {
+  const argv = ['sh', '-c', '! systemctl is-active --quiet kubelet || systemctl restart kubelet'];
+  await runOnEachHost(place, kubernetesNodeHosts(place.topology), (host) =>
+    host.run(argv, { timeoutMs: RESTORE_TIMEOUT_MS, signal: place.signal }),
   );
 }
 

@@ -13,6 +13,7 @@ import { restoreOrCreateCluster, type NewCluster } from './make-cluster.ts';
 const logFolder = mkdtempSync(join(tmpdir(), 'holdfast-make-cluster-'));
 afterAll(() => rmSync(logFolder, { recursive: true }));
 const { topology } = loadTopology();
+const DISKS = `test 1 ${JSON.stringify(topology)}`;
 
 interface Attempt {
   readonly made: Promise<NewCluster>;
@@ -32,9 +33,12 @@ function attempt(hasDisks: boolean, create: () => Promise<readonly StepDuration[
       const isRestored = hasDisks && savedAs !== undefined;
       const lab = fakeLab(topology);
       for (const host of lab.hosts) host.when("sh -c 'sync", {});
-      return Promise.resolve({ ...lab, ...(isRestored && { isRestored }) });
+      return Promise.resolve({ ...lab, ...(isRestored && { restoredFrom: ['disk'] }) });
     },
-    save: (_, name) => Promise.resolve(void saved.push(name)),
+    save: (_, name) => {
+      saved.push(name);
+      return Promise.resolve(['disk']);
+    },
     attach: () => Promise.reject(new Error('not expected')),
     list: () => Promise.resolve([]),
     destroy: () => Promise.resolve([]),
@@ -48,12 +52,12 @@ function attempt(hasDisks: boolean, create: () => Promise<readonly StepDuration[
 test('saved disks that cannot be used are replaced', async () => {
   const { made, labs, saved } = attempt(true, () => Promise.resolve([{ name: 'created', ms: 1 }]));
   expect((await made).steps.map(({ name }) => name)).toEqual(['hosts booted', 'created']);
-  expect(labs).toEqual(['test 1', undefined]);
-  expect(saved).toEqual(['test 1']);
+  expect(labs).toEqual([DISKS, undefined]);
+  expect(saved).toEqual([DISKS]);
 });
 
 test('a creation that fails is not repeated', async () => {
   const { made, labs, saved } = attempt(false, () => Promise.reject(new Error('a file is missing')));
   await expect(made).rejects.toThrow('cluster creation failed');
-  expect([labs, saved]).toEqual([['test 1'], []]);
+  expect([labs, saved]).toEqual([[DISKS], []]);
 });

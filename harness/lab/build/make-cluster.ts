@@ -1,7 +1,9 @@
 // Creates a new cluster: gets hosts from a provider, and then installs Kubernetes on them.
 import { createHash } from 'node:crypto';
+import { isAbsolute, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { collectHostLogs } from '../../cluster/state/host-logs.ts';
+import type { LabFacts } from '../../cluster/survey/known-cluster.ts';
 import type { HostRequirements, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../util/errors.ts';
@@ -30,6 +32,8 @@ export interface NewClusterOptions {
   /** The image archive of kube-vip or HAProxy, if the control-plane nodes run either program. */
   readonly endpointImage?: Buffer | undefined;
   readonly userPods?: UserPods | undefined;
+  /** Set if the lab is that of an earlier revision. Its checkout is in the lab's folder, and is removed with a lab that has failed. */
+  readonly base?: { readonly checkOutAgain: () => Promise<unknown> };
 }
 
 /** A method of creating a cluster with a certain Kubernetes version. */
@@ -45,6 +49,8 @@ export interface ClusterBuilder {
 export interface NewCluster {
   readonly lab: Testbed;
   readonly steps: readonly StepDuration[];
+  /** Set if the lab has been surveyed and searched for defects already. */
+  readonly facts?: LabFacts | undefined;
 }
 
 export async function makeCluster(
@@ -72,42 +78,64 @@ export async function makeCluster(
   });
 }
 
+/** Returns the names of the saved disks. */
+export type SaveDisks = (lab: Testbed) => Promise<readonly string[]>;
+type BuildOnHosts = (lab: Testbed) => Promise<readonly StepDuration[]>;
+
 export interface CachedClusterOptions {
   readonly options: NewClusterOptions & Pick<ProvisionOptions, 'needs'>;
   /** The name of the build, which is recorded with the cluster. */
   readonly name: string;
   /** Returns a hash of all inputs of the cluster except its hosts and topology. Saved disks are reused only if the hash is the same. */
   readonly dependsOn: () => Promise<string>;
-  readonly create: (lab: Testbed) => Promise<readonly StepDuration[]>;
+  readonly create: BuildOnHosts;
+  /** For a cluster that needs more than its disks. */
+  readonly restore?: BuildOnHosts;
+  readonly save?: (saveDisks: SaveDisks, lab: Testbed) => Promise<unknown>;
 }
 
 /** Boots the hosts from the saved disks of an identical cluster. If there are no such disks, it creates the cluster and saves its disks. */
 export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Promise<NewCluster> {
-  const { name, dependsOn, create, options } = cluster;
-  const { provider, progress, signal, sequential = false, fresh = sequential } = options;
-  // The user's files may contain secrets, and a cluster that was built from them need not survive a boot.
-  const isSaved = provider.save && !fresh && !options.topology.userFiles;
-  const disks = isSaved ? `${name} ${await dependsOn()}` : undefined;
+  const { name, dependsOn, create, options, save = (saveDisks, lab) => saveDisks(lab) } = cluster;
+  const { restore = (lab) => restoreCluster(lab, options) } = cluster;
+  const { provider, topology, progress, signal, sequential = false, fresh = sequential } = options;
+  // holdfast lays the files of the key `files` over hosts that run already, so their cluster need not survive a boot.
+  const isSaved = provider.save && !fresh && (topology.provision ?? !topology.userFiles);
+  const disks = isSaved ? `${name} ${await dependsOn()} ${withoutFolder(topology)}` : undefined;
   let isNew = false;
   const make = (savedAs?: string): Promise<NewCluster> =>
     createOnNewHosts({ ...options, savedAs }, async (lab) => {
-      isNew = lab.isRestored === undefined;
+      isNew = lab.restoredFrom === undefined;
       if (isNew) return create(lab);
-      const steps = await restoreCluster(lab, options);
+      const steps = await restore(lab);
       await writeCreationMarker(lab, name);
       return steps;
     });
-  const made = await make(disks).catch((thrown: unknown) => {
+  const made = await make(disks).catch(async (thrown: unknown) => {
     if (disks === undefined || isNew || signal.aborted) throw thrown;
     // If the saved disks are unusable, the cluster is created from scratch.
+    await options.base?.checkOutAgain();
     return make();
   });
-  const { lab } = made;
-  if (disks === undefined || lab.isRestored) return made;
-  await trackTask(progress, 'disks saved for the next cluster', async () =>
-    provider.save?.(lab, disks),
-  ).catch(() => undefined);
+  if (disks === undefined || made.lab.restoredFrom) return made;
+  const saveDisks: SaveDisks = async (lab) => (await provider.save?.(lab, disks, signal)) ?? [];
+  await trackTask(progress, 'disks saved for the next cluster', () => save(saveDisks, made.lab)).catch(
+    () => undefined,
+  );
   return made;
+}
+
+/** The same files build the same lab in any folder, such as the checkout of a base. */
+function withoutFolder(topology: DescribedTopology): string {
+  const { folder } = topology.provision ?? {};
+  return JSON.stringify(topology, (_, value: unknown) =>
+    folder !== undefined &&
+    typeof value === 'string' &&
+    isAbsolute(value) &&
+    `${value}/`.startsWith(`${folder}/`)
+      ? relative(folder, value)
+      : value,
+  );
 }
 
 /**
@@ -125,11 +153,11 @@ export async function digestOfFolders(...folders: readonly string[]): Promise<st
 }
 
 /** Provisions hosts and runs `create` on them. If `create` fails, the hosts' logs are collected and the hosts are removed. */
-export async function createOnNewHosts(
+async function createOnNewHosts(
   options: NewClusterOptions & Pick<ProvisionOptions, 'needs' | 'savedAs'>,
-  create: CachedClusterOptions['create'],
+  create: BuildOnHosts,
 ): Promise<NewCluster> {
-  const { provider, runId, signal, logFolder } = options;
+  const { provider, runId, signal } = options;
   const startedAt = performance.now();
   const lab = await provider.provision(options);
   const hostsMs = performance.now() - startedAt;
@@ -138,6 +166,7 @@ export async function createOnNewHosts(
     await syncDisks(lab, signal);
     return { lab, steps: [{ name: 'hosts booted', ms: hostsMs }, ...steps] };
   } catch (thrown) {
+    const logFolder = join(options.logFolder, lab.restoredFrom ? 'saved-disks' : '');
     // The lab must go even if the disk has no room for its logs.
     if (!signal.aborted) await collectHostLogs(lab, logFolder).catch(() => undefined);
     await provider.destroy(runId);

@@ -29,7 +29,11 @@ export function readDownloads(runId: string): readonly DownloadRecord[] {
 
 /** Copies the record into the folder of a run's logs, unless it is empty. */
 export async function saveDownloads(runId: string, folder: string): Promise<void> {
-  const lines = readDownloads(runId).map((one) => `${JSON.stringify(one)}\n`);
+  await writeDownloads(folder, readDownloads(runId));
+}
+
+export async function writeDownloads(folder: string, records: readonly DownloadRecord[]): Promise<void> {
+  const lines = records.map((one) => `${JSON.stringify(one)}\n`);
   if (lines.length === 0) return;
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, RECORD_FILE), lines.join(''));

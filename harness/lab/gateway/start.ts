@@ -1,8 +1,9 @@
 // Starts the gateway of a lab: its router, its name server, and its only way to download.
 import { isIPv4 } from 'node:net';
-import type { Description, TestbedDescriptor } from '../../domain/description.ts';
+import { hostsOfLab, type Description, type TestbedDescriptor } from '../../domain/description.ts';
 import { sideMachineAddresses } from '../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../domain/topology/topology.ts';
+import type { Host } from '../../hosts/host.ts';
 import type { Provider } from '../../hosts/provider.ts';
 import { HoldfastError } from '../../util/errors.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
@@ -10,7 +11,14 @@ import { RELAY_NODE_FLAGS } from '../../util/processes/node-flags.ts';
 import { startDetachedProcess } from '../../util/processes/own-process.ts';
 import { waitFor } from '../../util/wait.ts';
 import { makeLabFolder } from '../providers/lab-folder.ts';
-import { AUTHORITY_PATH, GATEWAY_FOLDER, GATEWAY_PORT, type InsideSettings } from './inside/protocol.ts';
+import {
+  AUTHORITY_KEY,
+  AUTHORITY_PATH,
+  GATEWAY_FOLDER,
+  GATEWAY_PORT,
+  type InsideSettings,
+  SITE_KEY,
+} from './inside/protocol.ts';
 import type { GatewayOrder } from './main.ts';
 
 export interface Gateway {
@@ -39,14 +47,44 @@ done
 redirect 0.0.0.0/0`;
 
 /** Returns the names that production's DNS is taken to have: each host with and without its domain, and those that the topology lists. */
-export function addressesByName({ hosts, observer }: Description): Readonly<Record<string, string>> {
-  const ofHosts = hosts.flatMap(({ name, address }) =>
+export function addressesByName(lab: Description): Readonly<Record<string, string>> {
+  const ofHosts = hostsOfLab(lab).flatMap(({ name, address }) =>
     [name.replace(/\..*/, ''), name].map((one) => [one, address] as const),
   );
-  const listed = Object.entries(observer.names ?? {}).map(
+  const listed = Object.entries(lab.observer.names ?? {}).map(
     ([name, address]) => [name.toLowerCase(), address] as const,
   );
   return Object.fromEntries([...ofHosts, ...listed]);
+}
+
+async function openGatewayHost(descriptor: TestbedDescriptor, provider: Provider): Promise<Host> {
+  const machine = await provider.openGatewayMachine?.(descriptor);
+  if (!machine) throw new HoldfastError(`the provider ${provider.name} has no gateway`);
+  return machine.host;
+}
+
+/** The certificate and the keys, by their paths. */
+export type AuthorityFiles = Readonly<Record<string, string>>;
+
+export async function readAuthorityFiles(
+  descriptor: TestbedDescriptor,
+  provider: Provider,
+): Promise<AuthorityFiles> {
+  const host = await openGatewayHost(descriptor, provider);
+  const files = [AUTHORITY_PATH, AUTHORITY_KEY, SITE_KEY].map(
+    async (path) => [path, (await host.download(path)).toString()] as const,
+  );
+  return Object.fromEntries(await Promise.all(files));
+}
+
+/** Gives a gateway that has yet to start the authority that its hosts trust. */
+export async function restoreAuthorityFiles(
+  descriptor: TestbedDescriptor,
+  provider: Provider,
+  files: AuthorityFiles,
+): Promise<void> {
+  const host = await openGatewayHost(descriptor, provider);
+  await Promise.all(Object.entries(files).map(([path, text]) => host.upload(path, text, { mode: 0o600 })));
 }
 
 /**
@@ -59,9 +97,7 @@ export async function ensureGateway(
   variables: readonly string[],
   signal: AbortSignal,
 ): Promise<Gateway> {
-  const machine = await provider.openGatewayMachine?.(descriptor);
-  if (!machine) throw new HoldfastError(`the provider ${provider.name} has no gateway`);
-  const { host } = machine;
+  const host = await openGatewayHost(descriptor, provider);
   const topology = requireDescribedTopology(descriptor.topology);
   const { downloads: listed = [] } = topology;
   const address = sideMachineAddresses(topology).gateway;

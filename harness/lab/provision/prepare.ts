@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { pack } from 'tar-stream';
 import type { RepositoryFile } from '../../config/lab-files/repository.ts';
 import type { Host } from '../../hosts/host.ts';
-import { SHARED_FOLDER } from '../../hosts/provider.ts';
+import { SHARED_FOLDER, type Testbed } from '../../hosts/provider.ts';
 import { asError } from '../../util/errors.ts';
 import { type LabStepContext, runOnEachHost } from '../build/context.ts';
 import { addressesByName, type Gateway } from '../gateway/start.ts';
@@ -116,10 +116,19 @@ export async function openControlMachine(
 
 export async function closeHostsToCommands(context: LabStepContext): Promise<void> {
   const { lab, topology, signal } = context;
-  const lines = Object.entries(addressesByName(topology)).map(([name, address]) => `${address} ${name}\n`);
   await Promise.all([
-    // The observer does not ask the gateway for names, so that no measurement depends on it.
-    lab.observer.run(['sh', '-c', ADD_NAMES_SCRIPT], { stdin: lines.join(''), signal }),
+    addNamesToObserver(lab, signal),
     runOnEachHost(context, topology.hosts, (host) => host.run(['sh', '-c', CLOSE_SCRIPT], { signal })),
   ]);
+}
+
+/** The observer does not ask the gateway for names, so that no measurement depends on it. */
+export async function addNamesToObserver(
+  { observer, descriptor }: Testbed,
+  signal: AbortSignal,
+): Promise<void> {
+  const lines = Object.entries(addressesByName(descriptor.topology)).map(
+    ([name, address]) => `${address} ${name}\n`,
+  );
+  await observer.run(['sh', '-c', ADD_NAMES_SCRIPT], { stdin: lines.join(''), signal });
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { surveyCluster } from '../../cluster/survey/survey.ts';
 import { filesOfProvision } from '../../config/lab-files/repository.ts';
 import { requireAllowedSupplies } from '../../config/lab-files/supplies.ts';
+import { hostsOfLab } from '../../domain/description.ts';
 import { hasLoopbackEndpoint, hasMovingVip } from '../../domain/endpoint.ts';
 import type { ProvisionOutcome, ProvisionPlan } from '../../domain/topology/provision.ts';
 import { type DescribedTopology, describePlan, type Topology } from '../../domain/topology/topology.ts';
@@ -11,11 +12,12 @@ import type { ControlMachine, Testbed } from '../../hosts/provider.ts';
 import { waitForSystemd } from '../../hosts/systemd.ts';
 import { briefErrorReason, UsageError } from '../../util/errors.ts';
 import { keepPassedSecret } from '../../util/passed-secrets.ts';
+import { trackTask } from '../../util/progress.ts';
 import { runSteps, StepError, type StepDuration } from '../../util/steps.ts';
 import { copyImage, findMissingImages } from '../application/copy-images.ts';
 import { type ClusterCreationContext, firstMaster, runOnEachHost } from '../build/context.ts';
 import { creationContext } from '../build/create.ts';
-import { createOnNewHosts, type NewCluster, type NewClusterOptions } from '../build/make-cluster.ts';
+import { digestOfFolders, type NewCluster, restoreOrCreateCluster } from '../build/make-cluster.ts';
 import { writeCreationMarker } from '../build/marker.ts';
 import { startGuards } from '../build/steps/guard.ts';
 import { installPodNetwork, linkKubeconfigs } from '../build/steps/hosts.ts';
@@ -23,6 +25,7 @@ import { startObserverBalancer } from '../build/steps/loopback.ts';
 import { verifyVip } from '../build/steps/services.ts';
 import { installUserPodNetwork } from '../build/user-files/pods.ts';
 import { checkUserFiles } from '../build/user-files/rejections.ts';
+import { recordRemarks } from '../build/user-files/remarks.ts';
 import { describeMissedDownloads, readDownloads, saveDownloads } from '../gateway/record.ts';
 import { ensureGateway } from '../gateway/start.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
@@ -30,15 +33,17 @@ import { adoptCluster, type Adopted, loadTestImages } from './adopt.ts';
 import { withAdvice } from './advice.ts';
 import { nameOfCommand, runCommand } from './commands.ts';
 import { discoverLayout, type Layout } from './discover.ts';
+import { digestsOfPassed, recordPassed } from './inputs.ts';
 import { outputLogPath } from './output-log.ts';
 import { type ImageArchives, stageImages } from './own-images.ts';
 import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
 import { unreadyError } from './readiness.ts';
+import { BootError, requireSteady, restoreLab, type SavedLabOptions, saveLab } from './saved-lab.ts';
 import { createSuppliedCluster, handOver, noClusterError, whyNoSuppliedCluster } from './supplied.ts';
 import { readUntested } from './untested.ts';
 
-export interface ProvisioningOptions extends NewClusterOptions, Pick<ClusterCreationContext, 'profile'> {
+export interface ProvisioningOptions extends SavedLabOptions, Pick<ClusterCreationContext, 'profile'> {
   /** The name of the build, which is recorded with the cluster. */
   readonly name: string;
   readonly archives: ImageArchives;
@@ -128,10 +133,11 @@ class Provisioning {
       ensureGateway(lab.descriptor, provider, variables, signal),
     ]);
     await openControlMachine(machine.host, gateway, signal);
-    await runOnEachHost(context, topology.hosts, async (host, plan) => {
+    const whole = { ...context, topology: { ...topology, hosts: hostsOfLab(topology) } };
+    await runOnEachHost(context, whole.topology.hosts, async (host, plan) => {
       await openHost(host, gateway, signal);
       // The commands may wait for pods.
-      if (topology.supply?.includes('pod-network')) await installPodNetwork(context, host, plan);
+      if (topology.supply?.includes('pod-network')) await installPodNetwork(whole, host, plan);
     });
     if (topology.os === undefined) await copyUserImages(context);
     this.#firstDownload = readDownloads(lab.descriptor.runId).length;
@@ -233,6 +239,7 @@ async function verifyEndpoint(context: ClusterCreationContext): Promise<void> {
 }
 
 /**
+ * Boots the saved lab of the same inputs, or else runs the commands.
  * @returns the lab, with the topology that follows from what the commands left
  * @throws UsageError if a command fails or leaves too little
  */
@@ -241,22 +248,65 @@ export async function makeProvisionedCluster(
   options: ProvisioningOptions,
 ): Promise<NewCluster> {
   keepPassedSecret(plan, options.topology.hosts);
-  let described: Testbed | undefined;
-  const { lab, steps } = await createOnNewHosts(options, async (hosts) => {
-    const context = { ...creationContext(hosts, options.profile, options), signal: options.signal };
-    const provisioning = new Provisioning(context, plan, options);
-    try {
-      await provisioning.build();
-    } catch (thrown) {
-      // A full disk must not hide the error.
-      await saveDownloads(options.runId, options.logFolder).catch(() => undefined);
-      const cause = thrown instanceof StepError ? thrown.cause : thrown;
-      if (!(cause instanceof UsageError)) throw thrown;
-      throw withAdvice(cause, context.topology, provisioning.missedDownloads());
-    }
-    described = provisioning.context.lab;
-    await writeCreationMarker(hosts, options.name);
-    return provisioning.times;
+  const { runId, userPods, progress, signal } = options;
+  const passed = digestsOfPassed(plan);
+  let described: Omit<NewCluster, 'steps'> | undefined;
+  let failedBoot: BootError | undefined;
+  const { lab, steps } = await restoreOrCreateCluster({
+    options,
+    name: options.name,
+    dependsOn: async () =>
+      JSON.stringify([
+        // The saved lab also has what holdfast has read from it, and the findings of its rules.
+        await digestOfFolders('harness', 'fixtures/manifests', 'fixtures/guard'),
+        passed,
+        userPods?.images.map(({ version }) => version),
+      ]),
+    async create(hosts) {
+      const built = await buildOn(hosts, plan, options);
+      described = built;
+      // A base that does not come back is not the fault of the commit.
+      if (failedBoot && !options.base) await recordRemarks(hosts, [failedBoot.remark]);
+      return built.steps;
+    },
+    async restore(hosts) {
+      const restored = await restoreLab(hosts, plan, options).catch((thrown: unknown) => {
+        if (thrown instanceof BootError) failedBoot = thrown;
+        throw thrown;
+      });
+      described = restored;
+      return restored.steps;
+    },
+    async save(saveDisks, hosts) {
+      const { lab: built = hosts } = described ?? {};
+      const inspection = await trackTask(progress, 'your files checked', async () => {
+        await requireSteady(built, signal);
+        return options.inspect(built, signal);
+      });
+      described = { lab: built, facts: inspection.facts };
+      await saveLab(built, inspection, options, saveDisks);
+    },
   });
-  return { lab: described ?? lab, steps };
+  await recordPassed(runId, passed);
+  return { lab, ...described, steps };
+}
+
+async function buildOn(
+  hosts: Testbed,
+  plan: ProvisionPlan,
+  options: ProvisioningOptions,
+): Promise<NewCluster> {
+  const context = { ...creationContext(hosts, options.profile, options), signal: options.signal };
+  const provisioning = new Provisioning(context, plan, options);
+  try {
+    await provisioning.build();
+  } catch (thrown) {
+    // A full disk must not hide the error.
+    await saveDownloads(options.runId, options.logFolder).catch(() => undefined);
+    const cause = thrown instanceof StepError ? thrown.cause : thrown;
+    if (!(cause instanceof UsageError)) throw thrown;
+    throw withAdvice(cause, context.topology, provisioning.missedDownloads());
+  }
+  await writeCreationMarker(hosts, options.name);
+  return { lab: provisioning.context.lab, steps: provisioning.times };
 }

@@ -1,7 +1,7 @@
 // Reads what the user's commands have left on the hosts, and derives the plan of the lab from it, as from the key `files`.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { describeUserFile } from '../../config/lab-files/folders.ts';
+import { describeUserFile, readUserFileContent } from '../../config/lab-files/folders.ts';
 import { withSettingsOfUserFiles } from '../../config/lab-files/plan.ts';
 import { hostsWithRole } from '../../domain/description.ts';
 import { KUBEADM_ADMIN_KUBECONFIG } from '../../domain/distributions.ts';
@@ -50,48 +50,83 @@ type ReadContext = Omit<LabStepContext, 'topology'> & { readonly topology: Topol
 
 const KUBEADM_FILE_NAME = 'kubeadm-config.yaml';
 
+interface LeftFile {
+  readonly path: string;
+  readonly base64: string;
+  readonly mode: number;
+}
+
+/** What the commands have left, as plain data. */
+export interface LeftFiles {
+  readonly hosts: readonly (readonly [host: string, readonly LeftFile[]])[];
+  readonly kubeadm: string | undefined;
+}
+
 /** @throws UsageError if the files do not fit the topology, or if the commands have left a cluster that does not answer */
 export async function readBack(context: ReadContext): Promise<Topology> {
-  const { lab, topology } = context;
-  const folder = await makeLabFolder(lab.descriptor.runId);
+  const { lab, topology, signal } = context;
+  const [hosts, kubeadm] = await Promise.all([
+    Promise.all(lab.hosts.map(async (host) => [host.name, await readFiles(host, signal)] as const)),
+    readKubeadmDocuments(context),
+  ]);
+  const userFiles = await storeLeftFiles(lab.descriptor.runId, { hosts, kubeadm }, topology.userFiles);
+  const derived = withSettingsOfUserFiles({ ...topology, userFiles });
+  requireInterfacesExist(topology, derived);
+  return derived;
+}
+
+/** @param named the files that the topology names, which stay in the repository */
+export async function storeLeftFiles(
+  runId: string,
+  left: LeftFiles,
+  named: UserFiles | undefined,
+): Promise<UserFiles> {
+  if (!named) throw new Error('the topology has no key provision');
+  const folder = await makeLabFolder(runId);
   const store = async (name: string, content: string | Buffer, mode = 0o644): Promise<UserFile> => {
     const path = join(folder, name);
     await mkdir(dirname(path), { recursive: true });
     await writeFile(path, content, { mode });
     return describeUserFile(path, folder);
   };
-  const ofHosts = lab.hosts.map(async (host) => {
-    const files = (await readFiles(host, context.signal)).map(
-      async ({ path, content, mode }) => [path, await store(join(host.name, path), content, mode)] as const,
+  const ofHosts = left.hosts.map(async ([host, own]) => {
+    const files = own.map(
+      async ({ path, base64, mode }) =>
+        [path, await store(join(host, path), Buffer.from(base64, 'base64'), mode)] as const,
     );
-    return [host.name, Object.fromEntries(await Promise.all(files))] as const;
+    return [host, Object.fromEntries(await Promise.all(files))] as const;
   });
-  const [hosts, documents] = await Promise.all([Promise.all(ofHosts), readKubeadmDocuments(context)]);
-  const { userFiles: named } = topology;
-  if (!named) throw new Error('the topology has no key provision');
-  // The files that the topology names stay in the repository.
   const moved = (files: readonly UserFile[]): UserFile[] =>
     files.map(({ source }) => describeUserFile(join(named.folder, source), folder));
-  const userFiles: UserFiles = {
+  return {
     folder,
-    hosts: Object.fromEntries(hosts),
-    kubeadm: documents === undefined ? moved(named.kubeadm) : [await store(KUBEADM_FILE_NAME, documents)],
+    hosts: Object.fromEntries(await Promise.all(ofHosts)),
+    kubeadm:
+      left.kubeadm === undefined ? moved(named.kubeadm) : [await store(KUBEADM_FILE_NAME, left.kubeadm)],
     ...(named.podNetwork && { podNetwork: moved(named.podNetwork) }),
   };
-  const derived = withSettingsOfUserFiles({ ...topology, userFiles });
-  requireInterfacesExist(topology, derived);
-  return derived;
 }
 
-async function readFiles(
-  host: Host,
-  signal: AbortSignal,
-): Promise<readonly { path: string; content: Buffer; mode: number }[]> {
+/** Reads what `storeLeftFiles` has stored. */
+export function loadLeftFiles({ userFiles }: Topology): LeftFiles {
+  if (!userFiles) throw new Error('the topology has no key provision');
+  const hosts = Object.entries(userFiles.hosts).map(([host, own]) => {
+    const files = Object.entries(own).map(([path, file]) => {
+      const { content, mode } = readUserFileContent(userFiles, file);
+      return { path, base64: content.toString('base64'), mode: mode & 0o700 };
+    });
+    return [host, files] as const;
+  });
+  const documents = userFiles.kubeadm.find(({ source }) => source === KUBEADM_FILE_NAME);
+  return { hosts, kubeadm: documents && readUserFileContent(userFiles, documents).content.toString() };
+}
+
+async function readFiles(host: Host, signal: AbortSignal): Promise<readonly LeftFile[]> {
   const { stdout } = await host.run(['sh', '-c', PRINT_FILES_SCRIPT], { signal });
   return [...stdout.matchAll(/^(\d+) (\S+) (\/.*)$/gm)]
-    .map(([, mode = '', content = '', path = '']) => ({
+    .map(([, mode = '', base64 = '', path = '']) => ({
       path,
-      content: Buffer.from(content, 'base64'),
+      base64,
       mode: 0o600 | (Number.parseInt(mode, 8) & 0o100),
     }))
     .filter(({ path }) => !path.split('/').includes('..'));

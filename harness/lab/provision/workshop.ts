@@ -1,7 +1,7 @@
 // Lets the user's commands work on a lab that is already built, as they do while they provision one.
 import type { RepositoryFile } from '../../config/lab-files/repository.ts';
 import type { ProvisionCommand } from '../../domain/topology/provision.ts';
-import type { ControlMachine, Provider, Testbed } from '../../hosts/provider.ts';
+import { allHostsOf, type ControlMachine, type Provider, type Testbed } from '../../hosts/provider.ts';
 import type { Host } from '../../hosts/host.ts';
 import { describeMissedDownloads, readDownloads } from '../gateway/record.ts';
 import { ensureGateway, type Gateway } from '../gateway/start.ts';
@@ -93,7 +93,7 @@ export class Workshop {
   async #onRunningHosts(work: (host: Host) => Promise<void>): Promise<void> {
     const { lab } = this.#options;
     await Promise.all(
-      lab.hosts.map(async (host) => (await lab.power(host.name).state()) === 'on' && work(host)),
+      allHostsOf(lab).map(async (host) => (await lab.power(host.name).state()) === 'on' && work(host)),
     );
   }
 }

@@ -1,7 +1,7 @@
 // Turns the remarks of a lab's build into findings.
 import type { BuildRemark } from '../../domain/build-remarks.ts';
 import type { LintFinding } from '../../domain/finding.ts';
-import { defineRuleSet, mistakeRule, noteRule } from '../rule.ts';
+import { defineRuleSet, mistakeRule, noteRule, weaknessRule } from '../rule.ts';
 
 export const BUILD_REMARK_RULES = defineRuleSet({
   subject: 'A lab with your files',
@@ -18,6 +18,14 @@ export const BUILD_REMARK_RULES = defineRuleSet({
     'lab-adds-requirement': noteRule(
       "A file relies on a user, a path or a limit that the lab's hosts lack, so the lab has made up for it.",
       'Make sure that the hosts of production have it.',
+    ),
+    'not-back-after-boot': weaknessRule(
+      'The cluster that your commands built did not come back when all its hosts booted from their saved disks.',
+      'Let the commands enable every unit, and store every setting in a file.',
+    ),
+    'changed-by-boot': noteRule(
+      'The cluster that your commands built has other settings or defects after a boot, so each run must build it again.',
+      'Store every setting in a file, and restart each program after the last change of its files.',
     ),
   },
   check: ({ buildRemarks }) => buildRemarks.map(findingOfRemark),
@@ -53,6 +61,25 @@ function findingOfRemark({ kind, program, where, text }: BuildRemark): LintFindi
         what: `the lab has added ${text}`,
         consequence: `otherwise ${program} would not work here as your file intends`,
         remedy: 'make sure that the hosts of production have what the file relies on',
+      };
+    case 'not-back-after-boot':
+      return {
+        id: 'not-back-after-boot',
+        severity: 'weakness',
+        where,
+        what: `the cluster did not come back from its saved disks: ${text}`,
+        consequence: 'after a power cut of all hosts, production would need a repair too',
+        remedy:
+          'let the commands enable every unit, and store every setting in a file; the logs of that boot are in hosts/saved-disks',
+      };
+    case 'changed-by-boot':
+      return {
+        id: 'changed-by-boot',
+        severity: 'note',
+        where,
+        what: `at a boot, the cluster ${text}`,
+        consequence: 'its saved disks would test another cluster, so the lab was built again',
+        remedy: 'store every setting in a file, and restart each program after the last change of its files',
       };
   }
 }

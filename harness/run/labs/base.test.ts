@@ -2,12 +2,15 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { listRepository } from '../../config/lab-files/repository.ts';
 import { checkOutRevision, findRevision } from '../../config/lab-files/revision.ts';
+import { loadTopology } from '../../config/read-topology.ts';
+import { sideMachineAddresses } from '../../domain/topology/addresses.ts';
+import { describePlan } from '../../domain/topology/topology.ts';
 import { resolveRunRequest } from '../options/complete-request.ts';
 import type { RunRequest } from '../options/options.ts';
-import { withBase } from './base.ts';
+import { planLabOfBase, withBase } from './base.ts';
 
 const LAB = `vip: 10.1.0.10
 hosts:
@@ -61,12 +64,60 @@ test.each<[string, string, RunRequest, RegExp]>([
   ['an unknown revision', LAB, { base: 'origin/main' }, /origin\/main: expected a branch/],
   ['a flag of Git', LAB, { base: '--all' }, /expected a branch/],
   ['a host that has moved', LAB.replace('.21', '.22'), {}, /worker has the address 10.1.0.22 in HEAD/],
-  ['a new host', LAB.replace('worker', 'other'), {}, /HEAD has no host worker/],
+  [
+    'a host with a new name',
+    LAB.replace('worker', 'other'),
+    {},
+    /other has the address 10.1.0.21 in HEAD, which worker has now/,
+  ],
   ['a broken base', `${LAB}oops: 1`, {}, /base HEAD does not build.*HEAD:infra\/lab.yaml:6/s],
   ['a shard', LAB, { shard: { current: 1, total: 1 } }, /cannot be combined with --shard/],
 ])('%s is refused', async (_, base, request, message) => {
   await expect(scenariosOf(repository(base), request)).rejects.toThrow(message);
 });
+
+test('the base of a pull request applies where it can, and the flag insists', async () => {
+  vi.stubEnv('HOLDFAST_PULL_REQUEST_BASE', 'HEAD');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const unasked = (base: string, request: RunRequest = {}) =>
+    scenariosOf(repository(base), { base: undefined, ...request });
+  const withoutInstaller = LAB.replace(/provision.*/, '');
+  expect(await unasked(LAB)).toEqual(['apply-commit', 'kill-apiserver']);
+  expect(await unasked(LAB, { shard: { current: 1, total: 1 } })).toEqual(['kill-apiserver']);
+  expect(await unasked(LAB, { topology: 'reference' })).toEqual(['kill-apiserver']);
+  expect(await unasked(withoutInstaller)).toEqual(['kill-apiserver']);
+  await expect(scenariosOf(repository(withoutInstaller))).rejects.toThrow('has no key provision');
+  vi.stubEnv('HOLDFAST_PULL_REQUEST_BASE', 'f00f00');
+  await expect(unasked(LAB)).rejects.toThrow('f00f00: expected a branch');
+});
+
+function topologyOf(text: string) {
+  const file = join(repository(undefined), 'lab.yaml');
+  writeFileSync(file, text);
+  return loadTopology(file, 'lab').topology;
+}
+
+test('an unchanged topology gives the base the lab of a plain run', () => {
+  const topology = describePlan({ ...topologyOf(LAB), kubernetesVersion: 'v1.34.3' });
+  expect(JSON.stringify(planLabOfBase('HEAD', topology, topology))).toBe(JSON.stringify(topology));
+});
+
+test.each(['10.1.0.22', '10.1.0.253', '10.1.0.252', '10.1.3.7'])(
+  'a new host at %s has its address to itself',
+  (address) => {
+    const wanted = topologyOf(
+      LAB.replace('provision', `  - { name: new, address: ${address}, roles: [node] }\nprovision`),
+    );
+    const lab = planLabOfBase('HEAD', topologyOf(LAB), wanted);
+    expect([lab.hosts, lab.newHosts].map((hosts) => hosts?.map(({ name }) => name))).toEqual([
+      ['cp-1', 'worker'],
+      ['new'],
+    ]);
+    expect(lab.network).toBe(wanted.network);
+    expect(sideMachineAddresses(lab)).toEqual(sideMachineAddresses(wanted));
+    expect([lab.observer.address, ...Object.values(sideMachineAddresses(lab))]).not.toContain(address);
+  },
+);
 
 test('a folder without Git is refused', async () => {
   const folder = repository(LAB);

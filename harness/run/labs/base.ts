@@ -2,9 +2,11 @@
 import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, relative } from 'node:path';
+import { withPlaceholderVip } from '../../config/lab-files/placeholders.ts';
 import { filesOfProvision, listNamedPaths } from '../../config/lab-files/repository.ts';
 import { checkOutRevision, findRevision, type Base } from '../../config/lab-files/revision.ts';
 import { loadTopology } from '../../config/read-topology.ts';
+import { networkContains } from '../../domain/topology/addresses.ts';
 import {
   type DescribedTopology,
   describePlan,
@@ -12,61 +14,98 @@ import {
   type Topology,
 } from '../../domain/topology/topology.ts';
 import type { NewCluster, NewClusterOptions } from '../../lab/build/make-cluster.ts';
-import { makeLabFolder } from '../../lab/providers/lab-folder.ts';
+import { labFolder, makeLabFolder } from '../../lab/providers/lab-folder.ts';
 import { requireVariables } from '../../lab/provision/commands.ts';
 import { REPOSITORY_FOLDER } from '../../lab/provision/prepare.ts';
 import { APPLY_COMMIT } from '../../scenario/files.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { ResolvedRunRequest } from '../options/complete-request.ts';
 
-const unusableError = (message: string): UsageError =>
-  new UsageError(message, { hint: 'test this commit without --base' });
+/** The CI jobs set this in every pull request. Unlike the flag, it does not insist on a run that has nothing to apply. */
+const PULL_REQUEST_BASE_VARIABLE = 'HOLDFAST_PULL_REQUEST_BASE';
+const HINT = 'test this commit without --base; in a CI job, set the input base to false';
+
+const unusableError = (message: string): UsageError => new UsageError(message, { hint: HINT });
 
 /**
  * Lets the run begin with the application of the working tree, if it has a base. Nothing is built.
  * @throws UsageError if the working tree cannot be applied to that base
  */
 export function withBase(request: ResolvedRunRequest, note: (text: string) => void): ResolvedRunRequest {
-  const { base: name, topology, topologySource = '' } = request;
+  const { topology, topologySource = '' } = request;
+  const name = request.base ?? (process.env[PULL_REQUEST_BASE_VARIABLE] || undefined);
   if (name === undefined) return request;
+  const withoutBase = (reason: string): ResolvedRunRequest => {
+    if (request.base !== undefined) throw unusableError(reason);
+    note(`the pull request is not applied to its base: ${reason}`);
+    return request;
+  };
   const { provision: plan } = topology;
-  if (request.cluster !== undefined || request.shard)
-    throw unusableError(
-      `--base cannot be combined with ${request.shard ? '--shard' : '--cluster'}, because it builds one lab for the whole run`,
+  const conflict = (['cluster', 'shard'] as const).find((flag) => request[flag] !== undefined);
+  if (conflict)
+    return withoutBase(
+      `--base cannot be combined with --${conflict}, because it builds one lab for the whole run`,
     );
   if (!plan)
-    throw unusableError(`--base applies the commands of the key provision, which ${topologySource} lacks`);
+    return withoutBase(`--base applies the commands of the key provision, which ${topologySource} lacks`);
   const base = { ...findRevision(plan.folder, name), name, plan, file: basename(topologySource) };
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-base-'));
   try {
-    const { hosts, provision } = loadBase(base, folder);
-    if (!provision)
-      throw unusableError(`${name}:${base.file} has no key provision, so there is no installer to build it`);
-    requireVariables(provision.commands);
-    requireKnownHosts(name, hosts, topology.hosts);
+    const former = loadBase(base, folder);
+    if (!former.provision)
+      return withoutBase(`${name}:${base.file} has no key provision, so there is no installer to build it`);
+    requireVariables(former.provision.commands);
+    planLabOfBase(name, former, topology);
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-  note(`base: ${name}, commit ${base.commit.slice(0, 12)}`);
+  const commit = base.commit.slice(0, 12);
+  note(`base: ${name}, commit ${commit}`);
   const first = (names: readonly string[] = []): string[] => [...new Set([APPLY_COMMIT, ...names])];
   return {
     ...request,
+    command: request.base === undefined ? `${request.command} --base ${commit}` : request.command,
     baseRevision: base,
     scenarios: first(request.scenarios),
     unadaptedNames: first(request.unadaptedNames),
   };
 }
 
-function requireKnownHosts(base: string, before: Topology['hosts'], after: Topology['hosts']): void {
-  for (const { name, address } of after) {
-    const former = before.find((one) => one.name === name)?.address;
-    if (former === undefined)
-      throw unusableError(`${base} has no host ${name}, and a running lab cannot gain one`);
-    if (former !== address)
+/**
+ * Returns the topology of the base, with room for what the working tree adds. The network and the gateway serve both revisions.
+ * @throws UsageError if the hosts of both do not fit into one lab
+ */
+export function planLabOfBase(base: string, former: Topology, wanted: DescribedTopology): DescribedTopology {
+  const newHosts = wanted.hosts.filter(({ name }) => former.hosts.every((one) => one.name !== name));
+  const { network, observer } = newHosts.length > 0 ? wanted : former;
+  for (const { name, address } of former.hosts) {
+    const now = wanted.hosts.find((one) => one.name === name)?.address ?? address;
+    if (now !== address)
       throw unusableError(
-        `${name} has the address ${former} in ${base}, and ${address} now; a running host cannot move`,
+        `${name} has the address ${address} in ${base}, and ${now} now; a running host cannot move`,
+      );
+    const successor = [...newHosts, observer].find((one) => one.address === address);
+    if (successor)
+      throw unusableError(
+        `${name} has the address ${address} in ${base}, which ${successor.name} has now; a running host keeps its address`,
+      );
+    if (!networkContains(network, address))
+      throw unusableError(
+        `${name} has the address ${address} in ${base}, which is outside the present network ${network}`,
       );
   }
+  const downloads = [...new Set([...(former.downloads ?? []), ...(wanted.downloads ?? [])])];
+  const names = { ...wanted.observer.names, ...former.observer.names };
+  // Without additions, this is the topology of a plain run of the base, whose saved lab then fits.
+  const planned = {
+    ...former,
+    network,
+    observer: { ...observer, ...(Object.keys(names).length > 0 && { names }) },
+    kubernetesVersion: wanted.cluster.kubernetesVersion,
+    ...(downloads.length > 0 && { downloads }),
+    ...(newHosts.length > 0 && { newHosts }),
+  };
+  return describePlan(withPlaceholderVip(planned, former.provision?.open));
 }
 
 /** The base gets the working tree's topology if it has none, and the files of `with`, which Git may ignore. */
@@ -87,7 +126,7 @@ function blamingBase(name: string, thrown: unknown, checkout: string): unknown {
   if (!(thrown instanceof UsageError)) return thrown;
   const message = thrown.message.replaceAll(`${checkout}/`, `${name}:`);
   return new UsageError(`the base ${name} does not build, so this commit was not tried: ${message}`, {
-    hint: thrown.hint ?? 'test this commit without --base',
+    hint: thrown.hint ?? HINT,
   });
 }
 
@@ -101,21 +140,18 @@ export async function makeLabOfBase(
   make: (options: NewClusterOptions) => Promise<NewCluster>,
 ): Promise<NewCluster> {
   const { runId, provider, topology: wanted, signal } = options;
-  const checkout = join(await makeLabFolder(runId), '.base');
-  const {
-    cluster: { kubernetesVersion },
-    downloads = [],
-  } = wanted;
-  const former = loadBase(base, checkout);
-  // The gateway starts once, and serves both revisions.
-  const topology: DescribedTopology = describePlan({
-    ...former,
-    kubernetesVersion,
-    downloads: [...new Set([...(former.downloads ?? []), ...downloads])],
-  });
-  const { lab, steps } = await make({ ...options, topology }).catch((thrown: unknown) => {
-    throw blamingBase(base.name, thrown, checkout);
-  });
+  const checkout = join(labFolder(runId), '.base');
+  const checkOut = async (): Promise<Topology> => {
+    await makeLabFolder(runId);
+    return loadBase(base, checkout);
+  };
+  const former = await checkOut();
+  const topology = planLabOfBase(base.name, former, wanted);
+  const { lab, steps } = await make({ ...options, topology, base: { checkOutAgain: checkOut } }).catch(
+    (thrown: unknown) => {
+      throw blamingBase(base.name, thrown, checkout);
+    },
+  );
   // What the commands themselves have written, such as credentials, stays in the lab's copy.
   const kept = new Set(filesOfProvision(base.plan).map(({ name }) => name));
   const deleted = filesOfProvision(former.provision ?? base.plan).filter(({ name }) => !kept.has(name));

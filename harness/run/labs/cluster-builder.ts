@@ -37,6 +37,7 @@ import type { InstallChoices } from '../../lab/v1.4.5/plan/row.ts';
 import { UsageError } from '../../util/errors.ts';
 import type { PhaseRunner, ProgressListener } from '../../util/progress.ts';
 import type { LabBuildFlags } from '../options/options.ts';
+import { inspectBuiltLab } from '../testbeds/user-findings.ts';
 import { profileNotes, profileFromFlags, refuseReleaseFlags } from './choose-profile.ts';
 import { chooseHostPrograms } from './choose-programs.ts';
 import { hostFilesOpener, imageLogFolder, prepareVmBox, prepareImages } from './prepare-images.ts';
@@ -112,6 +113,7 @@ export async function chooseClusterBuildMethod(
           endpointImage,
           userPods,
           archives,
+          inspect: inspectBuiltLab,
         });
       const openFiles = hostFilesOpener(profile, choice.mirror);
       return makeCluster({ ...options, profile, openFiles, endpointImage, userPods });

@@ -80,12 +80,13 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
     const logFolder = join(stateDirectory(), 'failed-clusters', runId);
     const options = { provider, topology: plan, runId, signal, logFolder, sequential, fresh };
     const startedAt = performance.now();
-    const made = await phase('cluster', (progress) =>
+    const { facts, ...made } = await phase('cluster', (progress) =>
       build.make({ ...options, progress, ...(instance !== undefined && { instance }) }),
     ).catch(async (thrown: unknown) => {
       await removeTestbed(provider, runId).catch(() => undefined);
       throw thrown;
     });
+    if (facts && !application) await (await openLabFacts(made.lab))?.keep(facts);
     return { ...made, totalMs: performance.now() - startedAt };
   };
   const { lab, ...built } = idle ? { lab: idle, steps: [], totalMs: 0 } : await buildLab();

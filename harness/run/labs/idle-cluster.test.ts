@@ -17,7 +17,10 @@ test.each([
   for (const instance of [0, 3]) {
     const stored = JSON.stringify(shiftTopologyAddresses(topologyOf('{}'), instance));
     expect(
-      changedTopologyKeys({ instance, topology: JSON.parse(stored) as DescribedTopology }, topologyOf(text)),
+      changedTopologyKeys(
+        { runId: 'lab', instance, topology: JSON.parse(stored) as DescribedTopology },
+        topologyOf(text),
+      ),
     ).toEqual(keys);
   }
 });

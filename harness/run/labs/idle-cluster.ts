@@ -6,6 +6,7 @@ import type { Testbed, Provider } from '../../hosts/provider.ts';
 import { readCreationMarker } from '../../lab/build/marker.ts';
 import { shiftTopologyAddresses } from '../../lab/providers/containers/instances.ts';
 import { withScaledTimers } from '../../lab/providers/emulation.ts';
+import { isBuiltFrom } from '../../lab/provision/inputs.ts';
 import type { HostPlan, TestbedDescriptor } from '../../domain/description.ts';
 import { resolveFormerName } from '../../domain/former-names.ts';
 import { type DescribedTopology, requireDescribedTopology } from '../../domain/topology/topology.ts';
@@ -45,14 +46,13 @@ function hasSameName({ topology: made }: TestbedDescriptor, { name }: DescribedT
 
 /** Returns the keys in which a lab differs from a topology. A lab is only reused if it was built from exactly what the topology says now. */
 export function changedTopologyKeys(
-  { instance, topology: made }: Pick<TestbedDescriptor, 'instance' | 'topology'>,
+  lab: Pick<TestbedDescriptor, 'runId' | 'instance' | 'topology'>,
   topology: DescribedTopology,
 ): readonly string[] {
+  const { instance, topology: made } = lab;
   // The rest of such a lab's topology follows from what its commands left.
   if (made.provision ?? topology.provision)
-    return made.provision?.digest === topology.provision?.digest
-      ? []
-      : ['provision or the files that it gets'];
+    return isBuiltFrom(lab, topology.provision) ? [] : ['provision or the files that it gets'];
   const wanted = made.slowness ? withScaledTimers(topology, made.slowness) : topology;
   const [before, now] = [requireDescribedTopology(made), wanted].map(inputsOfLab);
   const { network, vip, hosts } = shiftTopologyAddresses(requireDescribedTopology(made), 0, instance);

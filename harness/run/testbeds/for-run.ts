@@ -47,6 +47,7 @@ interface ObtainedTestbed {
   readonly testbed: Testbed;
   /** The request as it is for that cluster. */
   readonly request: ResolvedRunRequest;
+  readonly facts: NewCluster['facts'];
   /** Handles a mistake in the application or its probes, and keeps the lab for the next attempt. CI has no next attempt. */
   readonly keepLabAndThrow: (thrown: unknown) => Promise<never>;
 }
@@ -61,7 +62,7 @@ export async function obtainTestbedForRun(
         describeLabAgain(changedLab, context.request.topology, provider, signal),
       )
     : await findAndClaimTestbed(signal, () => findReusableTestbed(context, provider));
-  const testbed = idle ?? (await createLab(context, provider));
+  const { lab: testbed, facts } = idle ? { lab: idle } : await createLab(context, provider);
   const { descriptor } = testbed;
   const keepLabAndThrow = changedLab
     ? (thrown: unknown) => Promise.reject(asError(thrown))
@@ -83,13 +84,13 @@ export async function obtainTestbedForRun(
       signal,
     );
   for (const text of isAdapted ? request.selection : []) note(text);
-  return { testbed, request, keepLabAndThrow };
+  return { testbed, request, facts, keepLabAndThrow };
 }
 
 async function createLab(
   { request, phase, signal, folder, note, progress: { done } }: TestbedRequestContext,
   provider: Provider,
-): Promise<Testbed> {
+): Promise<NewCluster> {
   const { topology, build, instance } = request;
   await makeRoomForLab(provider, topology, {
     note,
@@ -104,7 +105,7 @@ async function createLab(
   const base = done === 0 ? request.baseRevision : undefined;
   const make = (options: NewClusterOptions): Promise<NewCluster> =>
     base ? makeLabOfBase(base, options, (own) => build.make(own)) : build.make(options);
-  const { lab } = await phase('cluster', (progress) =>
+  return phase('cluster', (progress) =>
     make({
       provider,
       topology,
@@ -120,7 +121,6 @@ async function createLab(
     await removeTestbed(provider, folder.id).catch(() => undefined);
     throw thrown;
   });
-  return lab;
 }
 
 /** Registers the cleanup that saves the record of the lab's downloads, and reports those that it has missed since its build. */

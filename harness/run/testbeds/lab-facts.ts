@@ -1,21 +1,14 @@
 // Keeps what a survey and a search for hidden defects have found in a lab, so that later runs need not repeat them while it is unchanged.
 import { posix } from 'node:path';
 import { readClusterStamp } from '../../cluster/state/stamp.ts';
-import type { ClusterDescription } from '../../domain/description.ts';
+import type { LabFacts } from '../../cluster/survey/known-cluster.ts';
 import { type Testbed, testbedRecordsLocation } from '../../hosts/provider.ts';
-import type { ClusterLinted } from '../../record/events.ts';
 import { PACKAGE_JSON } from '../../util/version.ts';
 import { withCluster } from './find.ts';
 
 const FACTS_FILE = 'facts.json';
 /** Some findings depend on time, such as a certificate that expires. */
 const MAX_AGE_MS = 12 * 3_600_000;
-
-export interface LabFacts {
-  readonly cluster: ClusterDescription;
-  /** The findings in a lab that was built from the user's files. */
-  readonly linted?: Omit<ClusterLinted, 'type' | 'atMs'> | undefined;
-}
 
 interface StoredLabFacts extends LabFacts {
   readonly stamp: string;

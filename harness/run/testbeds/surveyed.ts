@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { createCachedHostSurveyor, type surveyHost } from '../../cluster/survey/host-survey.ts';
 import {
+  type LabFacts,
   type LatestClusterDescription,
   surveyOrLoadDescription,
 } from '../../cluster/survey/known-cluster.ts';
@@ -14,17 +15,17 @@ import {
 } from '../../measure/probes/baseline.ts';
 import { selectProbes } from '../../measure/probes/selection.ts';
 import type { RecorderProcessConfig } from '../../measure/recorder/connection.ts';
-import type { ClusterDescription, Description, TestbedDescriptor } from '../../domain/description.ts';
+import type { ClusterDescription, TestbedDescriptor } from '../../domain/description.ts';
 import { endpointUrl, releaseFactsOf } from '../../domain/facts.ts';
 import { FULL_PROBE_PACE, isFullProbePace, type ProbePace } from '../../domain/pace.ts';
-import { describeClusterWithDefects } from '../defects.ts';
+import { describeClusterWithDefects, withDefectsOf } from '../defects.ts';
 import type { ExperimentFrame } from '../experiment.ts';
 import { coresNeededFor } from '../labs/capacity.ts';
 import { expandServiceProbes } from '../labs/service-probes.ts';
 import { type ResolvedRunRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requireScenariosCanRun } from '../possible-scenarios.ts';
 import { withCluster } from './find.ts';
-import { type LabFacts, openLabFacts } from './lab-facts.ts';
+import { openLabFacts } from './lab-facts.ts';
 import { lintUserLab } from './user-findings.ts';
 
 const EMULATED_PROBE_TIMING = { intervalMs: 250, timeoutMs: 1000 };
@@ -38,6 +39,7 @@ export interface SurveyedTestbed {
   readonly inspected: () => Promise<Testbed>;
 }
 
+/** @param ofBuild what the build of a new lab has found already */
 export async function surveyTestbed(
   frame: ExperimentFrame & {
     readonly request: ResolvedRunRequest;
@@ -46,6 +48,7 @@ export async function surveyTestbed(
   testbed: Testbed,
   provider: Provider,
   signal: AbortSignal,
+  ofBuild?: LabFacts,
 ): Promise<SurveyedTestbed> {
   const { note, journal, clock, folder, request } = frame;
   const { descriptor } = testbed;
@@ -55,7 +58,10 @@ export async function surveyTestbed(
   });
   const isKept = request.keep || descriptor.runId !== folder.id;
   const store = isKept ? await openLabFacts(testbed) : undefined;
-  const known = store?.known;
+  // The application is installed after the build.
+  const found = descriptor.topology.application ? undefined : ofBuild;
+  if (found) await store?.keep(found);
+  const known = found ?? store?.known;
   const surveyOf = createCachedHostSurveyor();
   const { cluster: built, problem }: LatestClusterDescription =
     known ?? (await surveyOrLoadDescription(testbed, surveyOf));
@@ -74,7 +80,7 @@ export async function surveyTestbed(
     return facts;
   };
   const inspected = async (): Promise<Testbed> => {
-    if (known) note('the lab is unchanged, so it is not searched for hidden defects again');
+    if (store?.known) note('the lab is unchanged, so it is not searched for hidden defects again');
     const { cluster, linted } = known ?? (await inspect());
     if (linted) journal.append({ type: 'cluster.linted', atMs: clock.now(), ...linted });
     for (const what of new Set(cluster.defects?.map((one) => one.what))) note(`hidden defect: ${what}`);
@@ -94,16 +100,11 @@ async function searchForDefects(
 ): Promise<LabFacts & { readonly isComplete: boolean }> {
   const { runId, topology } = surveyed.descriptor;
   const { userFiles, cluster: built } = topology;
-  const withDefectsOf = ({ cluster: { defects, uncheckedHosts = [] } }: Description): ClusterDescription => ({
-    ...built,
-    ...(defects && { defects }),
-    ...(uncheckedHosts.length > 0 && { uncheckedHosts }),
-  });
   if (userFiles) {
-    const { described, ...found } = await phase('checking your files in the lab', () =>
+    const { described, linted, isComplete } = await phase('checking your files in the lab', () =>
       lintUserLab(surveyed, userFiles, { surveyOf, signal }),
     );
-    return { ...found, cluster: withDefectsOf(described) };
+    return { linted, isComplete, cluster: withDefectsOf(built, described) };
   }
   const isNew = runId === folder.id;
   if (isNew && !topology.application) return { cluster: built, isComplete: true };
@@ -112,7 +113,7 @@ async function searchForDefects(
     describeClusterWithDefects(testbed, (text) => void gaps.push(text), surveyOf),
   );
   gaps.forEach((text) => note(text));
-  const found = withDefectsOf(described);
+  const found = withDefectsOf(built, described);
   // Where pods and volumes lie in a small lab says nothing about production, but the apiserver that a pod names does.
   const pinned = found.defects?.filter(({ id }) => id === 'pinned-to-one-apiserver');
   return {

@@ -1,12 +1,15 @@
 // Applies every rule of lint to a lab that was built from the user's files.
 import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
-import type { surveyHost } from '../../cluster/survey/host-survey.ts';
+import { createCachedHostSurveyor, type surveyHost } from '../../cluster/survey/host-survey.ts';
+import { surveyCluster } from '../../cluster/survey/survey.ts';
 import { readableUserFiles } from '../../config/lab-files/readable.ts';
 import { sectionsOnlyInUserFiles } from '../../config/lab-files/snapshot.ts';
 import type { Description } from '../../domain/description.ts';
+import { isDefect } from '../../domain/finding.ts';
 import { valueIfRead } from '../../domain/snapshot.ts';
 import type { UserFiles } from '../../domain/topology/user-files.ts';
 import type { Testbed } from '../../hosts/provider.ts';
+import type { Inspection } from '../../lab/provision/saved-lab.ts';
 import { clusterFactsOfTopology } from '../../lint/cluster-facts.ts';
 import { applyRules } from '../../lint/index.ts';
 import { findingsOfUser } from '../../lint/user-files/findings.ts';
@@ -15,7 +18,7 @@ import { reconcileWithKeepalived } from '../../lint/user-files/keepalived-answer
 import type { ClusterLinted } from '../../record/events.ts';
 import { WaitTimeoutError } from '../../util/errors.ts';
 import { waitFor } from '../../util/wait.ts';
-import { withDefects } from '../defects.ts';
+import { withDefects, withDefectsOf } from '../defects.ts';
 import { withCluster } from './find.ts';
 import { snapshotOfTestbed } from './snapshot.ts';
 
@@ -27,6 +30,8 @@ interface LintedLab {
   readonly described: Description;
   /** False if something could not be read that another attempt may be able to read. */
   readonly isComplete: boolean;
+  /** The defects, and the files that their programs have yet to read, whoever is responsible for those. */
+  readonly flaws: readonly string[];
 }
 
 /** @returns whether the lab was steady at once */
@@ -73,5 +78,24 @@ export async function lintUserLab(
     linted: { findings, notChecked, settings, lines: quoteLines(files, places) },
     described: withDefects(testbed.descriptor.topology, snapshot, findings),
     isComplete: applied.gaps.every(({ needsAccess }) => needsAccess),
+    flaws: [...findings.filter(isDefect), ...applied.findings.filter(({ id }) => id === 'file-changed')].map(
+      ({ id, where }) => `${id} at ${where}`,
+    ),
+  };
+}
+
+/** Surveys and searches a lab that the user's commands have just built. */
+export async function inspectBuiltLab(lab: Testbed, signal: AbortSignal): Promise<Inspection> {
+  const surveyOf = createCachedHostSurveyor();
+  const topology = { ...lab.descriptor.topology, cluster: await surveyCluster(lab, surveyOf) };
+  if (!topology.userFiles) throw new Error('the topology has no key provision');
+  const surveyed = { ...lab, descriptor: { ...lab.descriptor, topology } };
+  const { described, linted, isComplete, flaws } = await lintUserLab(surveyed, topology.userFiles, {
+    surveyOf,
+    signal,
+  });
+  return {
+    flaws,
+    facts: isComplete ? { cluster: withDefectsOf(topology.cluster, described), linted } : undefined,
   };
 }

@@ -2,6 +2,7 @@
 import type { Cluster } from '../../cluster/cluster.ts';
 import { InspectionCoverage } from '../../cluster/inspection/coverage.ts';
 import { snapshotThroughHosts } from '../../cluster/snapshot/through-hosts.ts';
+import { isDefect } from '../../domain/finding.ts';
 import { applyRules } from '../../lint/index.ts';
 import { reconcileWithKeepalived } from '../../lint/user-files/keepalived-answers.ts';
 import { readableUserFiles } from '../../config/lab-files/readable.ts';
@@ -29,5 +30,5 @@ export async function findDefects(cluster: Cluster): Promise<Defects> {
   const own = design.userFiles
     ? findingsOfUser(reconcileWithKeepalived(findings, snapshot), design, readableUserFiles(design.userFiles))
     : findings;
-  return own.flatMap(({ id, what, severity, proof }) => (proof && severity !== 'note' ? { id, what } : []));
+  return own.filter(isDefect).map(({ id, what }) => ({ id, what }));
 }

@@ -3,7 +3,7 @@
 import { dirname, join } from 'node:path';
 import { Cluster } from '../../cluster/cluster.ts';
 import type { HostStates } from '../../cluster/state/host-state.ts';
-import type { Testbed } from '../../hosts/provider.ts';
+import { allHostsOf, type Testbed } from '../../hosts/provider.ts';
 import type { Examinations } from '../../judge/verdict/drill/whole.ts';
 import { parseLimit } from '../../judge/promise/limits.ts';
 import { removeCreationMarker } from '../../lab/build/marker.ts';
@@ -37,7 +37,7 @@ export class Drill {
   private constructor(options: ExecuteScenarioOptions, examiner: Examiner) {
     this.#options = options;
     this.#examiner = examiner;
-    this.#changes = new HostChanges(options.testbed.hosts, options.clock);
+    this.#changes = new HostChanges(allHostsOf(options.testbed), options.clock);
   }
 
   /** Call this before the measurement begins, which the preparation of the hosts would disturb. */
@@ -54,7 +54,7 @@ export class Drill {
     const witnesses = new Witnesses(expected);
     const drill = new Drill(options, { recorder, clock, signal, cluster, expected, without, witnesses });
     if (!runbook) return drill;
-    keepPassedSecret({ folder: runbook.folder, commands: runbook.steps }, testbed.hosts);
+    keepPassedSecret({ folder: runbook.folder, commands: runbook.steps }, allHostsOf(testbed));
     await removeCreationMarker(testbed);
     const provider = await providerDefinition(testbed.descriptor.provider).open();
     const variables = runbook.steps.flatMap((step) => step.variables);

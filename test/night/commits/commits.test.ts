@@ -12,7 +12,7 @@ import { problemsOfJob } from './outcome.ts';
 import { checkOut, removeRole } from './repository.ts';
 
 async function runJob(folder: string, scenario?: string): Promise<Ended> {
-  const words = ['run', ...(scenario === undefined ? [] : [scenario])];
+  const words = ['run', '--fresh', ...(scenario === undefined ? [] : [scenario])];
   process.chdir(folder);
   const ended = await startHoldfast(stateDirectory(), ...words, '--retries', '0', '--reports', 'reports')
     .ended;

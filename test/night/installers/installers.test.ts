@@ -39,7 +39,7 @@ afterEach(async () => {
 afterAll(() => internet.close());
 
 async function run(folder: string, topology: string, scenario = 'power-off-vip-holder') {
-  const words = ['run', scenario, '--topology', topology, '--retries', '0', '--reports', folder];
+  const words = ['run', scenario, '--fresh', '--topology', topology, '--retries', '0', '--reports', folder];
   const ended: Ended = await startHoldfast(stateDirectory(), ...words).ended;
   writeFileSync(join(folder, 'screen.txt'), ended.stdout + ended.stderr);
   const report = /^report: (.*)\/report\.html$/m.exec(ended.stdout)?.[1] ?? '';

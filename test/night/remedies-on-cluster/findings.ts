@@ -192,6 +192,8 @@ export const NOT_HERE = {
   'vip-on-several-hosts': 'its remedy only takes the address out again',
   'static-pod-needs-registry': 'the clusters of the tests have no registry',
   'program-ignores-setting': 'the part `user-files` builds a lab with the setting, and one without it',
+  'not-back-after-boot': 'as unit-not-enabled',
+  'changed-by-boot': 'as file-changed and sysctl-not-kept',
   'program-warns': 'it advises no change',
   'lab-adds-requirement': 'it advises no change',
   'pinned-kubeconfig': 'the part `defects` lints with a kubeconfig that has the VIP',

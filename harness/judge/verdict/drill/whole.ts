@@ -155,7 +155,11 @@ export function describeMembership({ topology, without, after }: Examinations): 
   );
   if (lacking.length > 0)
     return `etcd has ${pluralize(voters.length, 'voting member')} of ${planned.length}, and lacks ${formatNameList(lacking)}`;
-  const dead = voters.filter(({ host }) => cluster.every((member) => member.host !== host));
+  // The members that a commit adds are examined when the run reads the changed lab.
+  const added = (topology.newHosts ?? []).flatMap(({ name, address }) => [name, address]);
+  const dead = voters.filter(
+    ({ host }) => !added.includes(host) && cluster.every((member) => member.host !== host),
+  );
   return dead.length > 0 ? `etcd still counts on ${hostsOf(dead)}, which gives no answer` : undefined;
 }
 

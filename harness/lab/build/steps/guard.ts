@@ -4,13 +4,13 @@ import { readFile } from 'node:fs/promises';
 import { type HostPlan, hostsWithRole } from '../../../domain/description.ts';
 import { GUARD_TIMING } from '../../../domain/guard-rounds.ts';
 import type { DescribedTopology } from '../../../domain/topology/topology.ts';
-import { type ClusterCreationContext, runOnEachHost } from '../context.ts';
+import { type LabStepContext, runOnEachHost } from '../context.ts';
 
 const GUARD_FIXTURES_FOLDER = new URL('../../../../fixtures/guard/', import.meta.url);
 const GUARD_UNIT_NAME = 'holdfast-guard.service';
 
 /** kubelet and keepalived must already be running, because the guard stops keepalived on a host where kubelet is not running. */
-export async function startGuards(context: ClusterCreationContext): Promise<void> {
+export async function startGuards(context: LabStepContext): Promise<void> {
   const { topology, signal } = context;
   const program = await readFile(new URL('holdfast-guard.sh', GUARD_FIXTURES_FOLDER));
   const unit = await readFile(new URL(GUARD_UNIT_NAME, GUARD_FIXTURES_FOLDER));

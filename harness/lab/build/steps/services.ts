@@ -7,7 +7,7 @@ import { endpointUrl } from '../../../domain/facts.ts';
 import { LOGAPI_NODE_PORT } from '../../../domain/ports.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { waitFor } from '../../../util/wait.ts';
-import { type ClusterCreationContext, kubectl, runOnEachHost } from '../context.ts';
+import { type ClusterCreationContext, kubectl, type LabStepContext, runOnEachHost } from '../context.ts';
 
 const MANIFESTS_FOLDER = new URL('../../../../fixtures/manifests/', import.meta.url);
 
@@ -20,7 +20,7 @@ export async function deployWorkload(context: ClusterCreationContext): Promise<v
 }
 
 /** Waits until all pods are available and logapi answers on the NodePort of each node. */
-export async function verifyWorkload(context: ClusterCreationContext): Promise<void> {
+export async function verifyWorkload(context: LabStepContext): Promise<void> {
   const rollout = ['rollout', 'status'];
   await Promise.all([
     kubectl(context, [...rollout, '--timeout=100s', 'deployment/logapi']),
@@ -40,7 +40,7 @@ export async function verifyWorkload(context: ClusterCreationContext): Promise<v
  * Checks that a pod can reach logapi's Service. It sends 12 requests, so that some go to a pod on the same node, whose replies pass only
  * through the node's bridge.
  */
-async function verifyServiceFromPod(context: ClusterCreationContext): Promise<void> {
+async function verifyServiceFromPod(context: LabStepContext): Promise<void> {
   const { lab, topology, signal } = context;
   const [node] = hostsWithRole(topology, 'node');
   if (!node) return;
@@ -89,7 +89,7 @@ export async function verifyVip(context: ClusterCreationContext): Promise<void> 
 
 /** Sends requests from the observer until a response matches `answer`. */
 async function awaitHttpResponse(
-  { lab, signal }: ClusterCreationContext,
+  { lab, signal }: LabStepContext,
   what: string,
   { url, flags, answer }: { readonly url: string; readonly flags: string; readonly answer: RegExp },
 ): Promise<void> {

@@ -11,11 +11,12 @@ import { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { answerQuery } from './names.ts';
 import {
+  AUTHORITY_KEY,
   AUTHORITY_PATH,
-  GATEWAY_FOLDER,
   GATEWAY_PORT,
   type InsideSettings,
   PROBLEM_HEADER,
+  SITE_KEY,
   URL_HEADER,
 } from './protocol.ts';
 
@@ -23,7 +24,6 @@ const STREAM_WINDOW_BYTES = 2 * 2 ** 20;
 /** A client that does not read must not stop the others. */
 const SESSION_WINDOW_BYTES = 2 ** 30;
 const TLS_HANDSHAKE = 0x16;
-const [AUTHORITY_KEY, SITE_KEY] = [`${GATEWAY_FOLDER}/authority.key`, `${GATEWAY_FOLDER}/site.key`];
 const HOP_HEADER_PATTERN =
   /^(host|connection|proxy-connection|keep-alive|upgrade|http2-settings|te|transfer-encoding|holdfast-.*)$/;
 
@@ -42,7 +42,7 @@ function openssl(words: string, ...more: readonly string[]): Buffer {
   return execFileSync('openssl', [...words.split(' '), ...more], { stdio: 'pipe' });
 }
 
-/** Each lab has its own authority, whose key never leaves this machine. */
+/** Each build has its own authority, which only its hosts trust. */
 if (!existsSync(AUTHORITY_PATH)) {
   for (const path of [AUTHORITY_KEY, SITE_KEY])
     openssl(`ecparam -genkey -noout -name prime256v1 -out ${path}`);

@@ -7,6 +7,7 @@ export const PROBLEM_HEADER = 'holdfast-problem';
 
 export const GATEWAY_FOLDER = '/etc/holdfast/gateway';
 export const AUTHORITY_PATH = `${GATEWAY_FOLDER}/authority.crt`;
+export const [AUTHORITY_KEY, SITE_KEY] = [`${GATEWAY_FOLDER}/authority.key`, `${GATEWAY_FOLDER}/site.key`];
 /** The firewall of the gateway's machine leads connections to any port here. */
 export const GATEWAY_PORT = 3128;
 

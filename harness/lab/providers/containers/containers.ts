@@ -11,11 +11,10 @@ import type {
   Provider,
   ProvisionOptions,
 } from '../../../hosts/provider.ts';
-import { waitForSystemd } from '../../../hosts/systemd.ts';
+import { type SystemdWaitOptions, waitForSystemd } from '../../../hosts/systemd.ts';
 import { requireHostByName, removeIncompleteLab } from '../../../hosts/provider-helpers.ts';
 import { DetachedWatchdog, disarmAllWatchdogs } from '../../../hosts/watchdog/detached-watchdog.ts';
-import type { TestbedDescriptor } from '../../../domain/description.ts';
-import { type DescribedTopology, requireDescribedTopology } from '../../../domain/topology/topology.ts';
+import { hostsOfLab, type Description, type TestbedDescriptor } from '../../../domain/description.ts';
 import { asError, EnvironmentError, HoldfastError, UsageError } from '../../../util/errors.ts';
 import { runSteps, type StepWithDependencies } from '../../../util/steps.ts';
 import { setTimeoutScale } from '../../../util/timeout-scale.ts';
@@ -55,6 +54,7 @@ export class ContainersProvider implements Provider {
   readonly #images: ContainersProviderOptions['images'];
   /** By container name. A host is made once, because it keeps its connections open. */
   readonly #hosts = new Map<string, DockerExecHost>();
+  #imageIds: readonly (string | undefined)[] | undefined;
 
   constructor(options: ContainersProviderOptions) {
     this.#docker = options.docker;
@@ -100,13 +100,16 @@ export class ContainersProvider implements Provider {
     try {
       await runSteps([network], undefined, options);
       if (!descriptor) throw new Error('the lab has no network');
-      const topology = requireDescribedTopology(descriptor.topology);
       const saved =
         options.savedAs === undefined
           ? undefined
-          : await findSavedDisks(this.#docker, this.#savedDisksKey(options.savedAs, topology), topology);
+          : await findSavedDisks(
+              this.#docker,
+              await this.#inputsOfDisks(options.savedAs, descriptor),
+              descriptor.topology,
+            );
       await runSteps(this.#hostSteps(descriptor, images, machine, saved), undefined, options);
-      return { ...this.#createTestbed(descriptor), ...(saved && { isRestored: true }) };
+      return { ...this.#createTestbed(descriptor), ...(saved && { restoredFrom: saved }) };
     } catch (thrown) {
       const failure = asError(thrown);
       // Nothing is removed if this call created no network, because containers with this run's label may belong to another process.
@@ -121,18 +124,20 @@ export class ContainersProvider implements Provider {
     return machine;
   }
 
-  save(lab: Testbed, name: string): Promise<void> {
-    return saveDisks(
-      this.#docker,
-      lab,
-      this.#savedDisksKey(name, requireDescribedTopology(lab.descriptor.topology)),
-    );
+  async save(lab: Testbed, name: string, signal: AbortSignal): Promise<readonly string[]> {
+    return saveDisks(this.#docker, lab, await this.#inputsOfDisks(name, lab.descriptor), signal);
   }
 
-  /** Returns the key of the saved disks: a hash of everything that their content depends on. */
-  #savedDisksKey(name: string, topology: DescribedTopology): string {
-    const parts = JSON.stringify([name, topology, this.#images?.host]);
-    return createHash('sha256').update(parts).digest('hex').slice(0, 12);
+  /** Returns a digest of the name, and of what this provider adds to the content of the disks. */
+  async #inputsOfDisks(name: string, { instance, topology }: TestbedDescriptor): Promise<string> {
+    // The image of the user's Dockerfile keeps its tag when its content changes.
+    this.#imageIds ??= await Promise.all(
+      [this.#images?.host, this.#images?.control].map(
+        async (tag) => tag && (await this.#docker.getImage(tag).inspect()).Id,
+      ),
+    );
+    const parts = JSON.stringify([name, instance, topology.slowness, this.#imageIds]);
+    return createHash('sha256').update(parts).digest('hex');
   }
 
   async attach(descriptor: TestbedDescriptor): Promise<Testbed> {
@@ -183,18 +188,19 @@ export class ContainersProvider implements Provider {
     descriptor: TestbedDescriptor,
     images: Record<'host' | 'observer', LabImage>,
     machine: MachineFacts,
-    saved: ReadonlyMap<string, string> = new Map(),
+    saved: readonly string[] = [],
   ): readonly StepWithDependencies<void>[] {
     const { runId, topology } = descriptor;
-    const hosts = topology.hosts.map((plan): StepWithDependencies<void> => ({
+    const hosts = hostsOfLab(topology).map((plan, index): StepWithDependencies<void> => ({
       name: `host ${plan.name}`,
       needs: [],
       timeoutMs: BOOT_TIMEOUT_MS,
       run: async (_, signal) => {
         const blank = images.host.reference;
-        const image = { ...images.host, blank, reference: saved.get(plan.name) ?? blank };
+        const image = { ...images.host, blank, reference: saved[index] ?? blank };
+        const boot = { timeoutMs: BOOT_TIMEOUT_MS, signal, ...(saved[index] && acceptedBootOf(topology)) };
         await lazyStartLabContainer(hostContainerOptions(descriptor, plan, image, machine), () =>
-          waitForSystemd(this.#host(runId, plan), { timeoutMs: BOOT_TIMEOUT_MS, signal }),
+          waitForSystemd(this.#host(runId, plan), boot),
         );
       },
     }));
@@ -233,14 +239,14 @@ export class ContainersProvider implements Provider {
     setTimeoutScale(topology.slowness ?? 1);
     const hosts = topology.hosts.map((plan) => this.#host(runId, plan));
     const observer = this.#host(runId, topology.observer);
-    const host = (name: string): Host => requireHostByName(name, hosts, observer);
+    const all = hostsOfLab(topology).map((plan) => this.#host(runId, plan));
+    const host = (name: string): Host => requireHostByName(name, all, observer);
     const power = (name: string): Power =>
       new ContainerPower(
         this.#docker,
         { container: containerName(runId, name), observer: containerName(runId, observer.name) },
         host(name),
-        // The user's commands install units that have no use in a container, and fail at every boot.
-        topology.provision ? { accepts: 'degraded' } : {},
+        acceptedBootOf(topology),
       );
     // Without an explicit setting, socketPath is a function that searches for the socket.
     const { socketPath: configured } = this.#docker.modem as { readonly socketPath?: unknown };
@@ -255,7 +261,7 @@ export class ContainersProvider implements Provider {
       }),
     });
     const cpuSeconds = async (): Promise<ReadonlyMap<string, number>> => {
-      const used = [...hosts, observer].map(({ name }) => this.#cpuSeconds(runId, name));
+      const used = [...all, observer].map(({ name }) => this.#cpuSeconds(runId, name));
       return new Map((await Promise.all(used)).flat());
     };
     return { descriptor, hosts, observer, host, power, watchdog, cpuSeconds };
@@ -281,6 +287,11 @@ export class ContainersProvider implements Provider {
     this.#hosts.set(container, host);
     return host;
   }
+}
+
+/** The user's commands install units that have no use in a container, and fail at every boot. */
+function acceptedBootOf({ provision }: Description): Pick<SystemdWaitOptions, 'accepts'> {
+  return provision ? { accepts: 'degraded' } : {};
 }
 
 const lazyStartLabContainer: typeof startLabContainer = async (options, ready) =>

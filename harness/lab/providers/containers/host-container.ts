@@ -1,6 +1,6 @@
 // Builds the Docker options for containers that act as whole machines.
 import type { ContainerCreateOptions, MountSettings } from 'dockerode';
-import type { HostPlan, TestbedDescriptor } from '../../../domain/description.ts';
+import { hostsOfLab, type HostPlan, type TestbedDescriptor } from '../../../domain/description.ts';
 import { gatewayOf, sideMachineAddresses } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { type MachinePrivileges, privilegedHostConfig } from '../engine/capabilities.ts';
@@ -8,6 +8,7 @@ import type { KernelDescription } from '../engine/kernel-features.ts';
 import { BLANK_IMAGE_LABEL, containerName, networkName, runLabels } from './labels.ts';
 import { SHARED_FOLDER } from '../../../hosts/provider.ts';
 import { PRIVATE_KERNEL_SETTINGS_SCRIPT, withSystemCallFilter } from './kernel-shield.ts';
+import { UNPACK_SCRIPT } from './saved-archives.ts';
 import { MOUNT_VAR_SCRIPT, VOLUME_MOUNT_POINT } from './var-disk.ts';
 
 /** An image and the command that it runs as PID 1. */
@@ -98,6 +99,7 @@ export function hostContainerOptions(
       defaultRouteCommand(lab),
       CREATE_DEVICES_SCRIPT,
       MOUNT_VAR_SCRIPT,
+      UNPACK_SCRIPT,
     ].join('\n'),
     {
       ...privileges,
@@ -203,7 +205,7 @@ function labContainerOptions(
 ): ContainerCreateOptions {
   const network = networkName(runId);
   // The Docker Engine already adds the container's own name to /etc/hosts.
-  const others = [...topology.hosts, topology.observer].filter((other) => other.name !== name);
+  const others = [...hostsOfLab(topology), topology.observer].filter((other) => other.name !== name);
   return {
     name: containerName(runId, name),
     Hostname: name,

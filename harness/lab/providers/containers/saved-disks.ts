@@ -1,103 +1,165 @@
 // Saves the disks of a finished cluster as images, from which the hosts of later clusters boot.
+import { randomBytes } from 'node:crypto';
 import type Docker from 'dockerode';
-import type { Testbed } from '../../../hosts/provider.ts';
-import { hostsWithRole } from '../../../domain/description.ts';
-import type { DescribedTopology } from '../../../domain/topology/topology.ts';
+import { allHostsOf, type Testbed } from '../../../hosts/provider.ts';
+import { type Description, hostsOfLab } from '../../../domain/description.ts';
+import { HoldfastError } from '../../../util/errors.ts';
 import { containerName, imageLabels, IMAGE_NAME_LABEL } from './labels.ts';
-import { SAVED_VAR_ARCHIVE } from './var-disk.ts';
+import {
+  LIST_ETCD_DATA_SCRIPT,
+  PACK_ETCD_SCRIPT,
+  PACK_SHARED_FOLDER_SCRIPT,
+  packVarScript,
+  REMOVE_ARCHIVES_SCRIPT,
+} from './saved-archives.ts';
 
 const SAVED_HOST_REPOSITORY = 'holdfast/saved-host';
 const SAVED_HOST_IMAGE_NAME = 'saved-host';
-const SAVED_DISKS_KEY_LABEL = 'holdfast.saved';
-/** Disks are kept for this many clusters. The disks of one cluster take a third of a gigabyte, or three gigabytes for v1.4.5. */
+/** The random name of the cluster whose disk this is. Two clusters with the same inputs still have different certificates. */
+const CLUSTER_LABEL = 'holdfast.saved';
+/** The digest of the cluster's inputs. It can depend on secrets, so it stays inside the image that has them anyway. */
+const INPUTS_LABEL = 'holdfast.saved.inputs';
 const MAX_SAVED_CLUSTERS = 6;
-/** Saved disks expire after 30 days, long before the cluster's certificates, which are valid for a year. */
-const MAX_SAVED_DISK_AGE_MS = 30 * 24 * 3_600_000;
-const SCRIPT_TIMEOUT_MS = 30_000;
-
-/**
- * This script packs /var into an archive, which becomes part of the saved image. An archive is needed because Docker's storage has whiteout
- * files, which an image layer cannot contain. Pods and their containers are left out, because kubelet creates them again. Exit code 1 of
- * tar only means that a file changed while it was read. Most of etcd's log is empty space, which --sparse leaves out.
- */
-const PACK_VAR_SCRIPT = `tar -C /var --one-file-system --sparse --xattrs --xattrs-include='*' --exclude=./log --exclude=./lost+found \\
-  --exclude=./lib/containerd --exclude=./lib/docker/containers --exclude=./lib/dockershim --exclude=./lib/kubelet/pods \\
-  --exclude='./lib/kubelet/*_state' --exclude='./lib/kubelet/plugins*' -cf ${SAVED_VAR_ARCHIVE} . || [ $? = 1 ]`;
+const MAX_SAVED_GIB = 16;
+/** What an installer downloads can change although its inputs do not. */
+const MAX_SAVED_DISK_AGE_MS = 7 * 24 * 3_600_000;
+const PACK_TIMEOUT_MS = 600_000;
+const PAUSE_TIMEOUT_MS = 30_000;
 
 const ETCD_PAUSED_MARKER = '/run/holdfast-etcd-paused';
+/** k3s has etcd in its own process. */
+const ETCD_PROCESSES = "'etcd|k3s-server'";
 /**
  * The script also starts a timer that resumes etcd if holdfast dies. The timer does nothing once the marker file is gone, because a fault
  * may have paused etcd by then.
  */
 const PAUSE_ETCD_SCRIPT = `touch ${ETCD_PAUSED_MARKER}
-pkill -STOP -x etcd
-setsid sh -c 'sleep ${SCRIPT_TIMEOUT_MS / 1000}; rm ${ETCD_PAUSED_MARKER} && pkill -CONT -x etcd' > /dev/null 2>&1 < /dev/null &`;
-const RESUME_ETCD_SCRIPT = `rm -f ${ETCD_PAUSED_MARKER}; pkill -CONT -x etcd`;
+pkill -STOP -x ${ETCD_PROCESSES}
+setsid sh -c "sleep ${PAUSE_TIMEOUT_MS / 1000}; rm ${ETCD_PAUSED_MARKER} && pkill -CONT -x ${ETCD_PROCESSES}" > /dev/null 2>&1 < /dev/null &`;
+const RESUME_ETCD_SCRIPT = `rm -f ${ETCD_PAUSED_MARKER}; pkill -CONT -x ${ETCD_PROCESSES} || true`;
 
-/** Returns the image tag of each host's saved disk, or undefined if the disk of any host is missing or has expired. */
+interface SavedCluster {
+  readonly name: string;
+  readonly inputs: string | undefined;
+  readonly hasExpired: boolean;
+  readonly images: readonly Docker.ImageInfo[];
+}
+
+/** The newest comes first. */
+async function listSavedClusters(docker: Docker): Promise<readonly SavedCluster[]> {
+  const all = await docker.listImages({
+    filters: { label: [`${IMAGE_NAME_LABEL}=${SAVED_HOST_IMAGE_NAME}`] },
+  });
+  const newestFirst = all.toSorted((one, other) => other.Created - one.Created);
+  return [...Map.groupBy(newestFirst, ({ Labels }) => Labels[CLUSTER_LABEL] ?? '')].map(([name, images]) => ({
+    name,
+    inputs: images[0]?.Labels[INPUTS_LABEL],
+    hasExpired: images.some(({ Created }) => Date.now() - Created * 1000 > MAX_SAVED_DISK_AGE_MS),
+    images,
+  }));
+}
+
+/** Returns the image of each host, in the order of the topology, or undefined if the disk of any host is missing or has expired. */
 export async function findSavedDisks(
   docker: Docker,
-  key: string,
-  { hosts }: DescribedTopology,
-): Promise<ReadonlyMap<string, string> | undefined> {
-  const images = await docker.listImages({ filters: { label: [`${SAVED_DISKS_KEY_LABEL}=${key}`] } });
-  const young = images.filter(
-    ({ Created: createdS }) => Date.now() - createdS * 1000 < MAX_SAVED_DISK_AGE_MS,
+  inputs: string,
+  topology: Description,
+): Promise<readonly string[] | undefined> {
+  const hosts = hostsOfLab(topology);
+  const found = (await listSavedClusters(docker)).find(
+    (one) =>
+      one.inputs === inputs &&
+      !one.hasExpired &&
+      tagsOf(one.name, hosts).every((tag) => one.images.some(({ RepoTags }) => RepoTags?.includes(tag))),
   );
-  const tags = young.flatMap(({ RepoTags }) => RepoTags ?? []);
-  const wanted = hosts.map(({ name }) => [name, savedDiskTag(key, name)] as const);
-  return wanted.every(([, tag]) => tags.includes(tag)) ? new Map(wanted) : undefined;
+  return found && tagsOf(found.name, hosts);
 }
 
 /**
- * Saves the disks of all hosts as images. All etcd members are paused until every /var has been copied, so that etcd acknowledges no write
- * that is missing from another member's copy. Each saved disk is then in the same state as after a power cut.
+ * Saves the disks of all hosts as images, in the state that a power cut would leave.
+ * @returns the image of each host
  */
-export async function saveDisks(docker: Docker, lab: Testbed, key: string): Promise<void> {
+export async function saveDisks(
+  docker: Docker,
+  lab: Testbed,
+  inputs: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
   const { runId, topology } = lab.descriptor;
-  const onMembers = (script: string): Promise<unknown> =>
-    Promise.all(hostsWithRole(topology, 'etcd').map(({ name }) => runScriptOnHost(lab, name, script)));
+  const name = randomBytes(6).toString('hex');
+  const tags = tagsOf(name, hostsOfLab(topology));
+  const labels = { ...imageLabels(SAVED_HOST_IMAGE_NAME), [CLUSTER_LABEL]: name, [INPUTS_LABEL]: inputs };
   try {
-    await onMembers(PAUSE_ETCD_SCRIPT);
-    await Promise.all(topology.hosts.map(({ name }) => runScriptOnHost(lab, name, PACK_VAR_SCRIPT)));
+    await packArchives(lab, signal);
+    await Promise.all(
+      hostsOfLab(topology).map((host, index) =>
+        docker.getContainer(containerName(runId, host.name)).commit({
+          repo: SAVED_HOST_REPOSITORY,
+          tag: tags[index]?.split(':')[1],
+          pause: false,
+          changes: Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`),
+          abortSignal: signal,
+        }),
+      ),
+    );
   } finally {
-    await onMembers(RESUME_ETCD_SCRIPT);
+    await Promise.all(allHostsOf(lab).map((host) => host.run(['sh', '-c', REMOVE_ARCHIVES_SCRIPT])));
   }
-  const labels = { ...imageLabels(SAVED_HOST_IMAGE_NAME), [SAVED_DISKS_KEY_LABEL]: key };
+  await removeSurplusDisks(docker);
+  if (await findSavedDisks(docker, inputs, topology)) return tags;
+  throw new HoldfastError(`the disks of this lab take more than ${MAX_SAVED_GIB} GiB`);
+}
+
+/**
+ * All etcd members are paused until each has been copied, so that etcd acknowledges no write that is missing from another member's copy.
+ * Everything else is copied before, because a long pause would end the leaders of the running cluster.
+ */
+async function packArchives(lab: Testbed, signal: AbortSignal): Promise<void> {
+  const hosts = allHostsOf(lab);
+  const hasInstaller = lab.descriptor.topology.provision !== undefined;
   await Promise.all(
-    topology.hosts.map(({ name }) =>
-      docker.getContainer(containerName(runId, name)).commit({
-        repo: SAVED_HOST_REPOSITORY,
-        tag: savedDiskTag(key, name).split(':')[1],
-        pause: false,
-        changes: Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`),
-      }),
-    ),
+    hosts.map((host, index) => {
+      const shared = hasInstaller && index === 0 ? [PACK_SHARED_FOLDER_SCRIPT] : [];
+      const script = [LIST_ETCD_DATA_SCRIPT, packVarScript(hasInstaller), ...shared].join('\n');
+      return host.run(['sh', '-ec', script], { timeoutMs: PACK_TIMEOUT_MS, signal });
+    }),
   );
-  await removeOldestSavedDisks(docker);
-}
-
-async function removeOldestSavedDisks(docker: Docker): Promise<void> {
-  const images = await docker.listImages({
-    filters: { label: [`${IMAGE_NAME_LABEL}=${SAVED_HOST_IMAGE_NAME}`] },
-  });
-  const newestFirst = images.toSorted((one, other) => other.Created - one.Created);
-  const keys = [...new Set(newestFirst.map(({ Labels }) => Labels[SAVED_DISKS_KEY_LABEL]))];
-  const old = keys.slice(MAX_SAVED_CLUSTERS);
-  for (const { Id } of newestFirst.filter((image) => old.includes(image.Labels[SAVED_DISKS_KEY_LABEL]))) {
-    // The removal may fail because a cluster still uses the image.
-    await docker
-      .getImage(Id)
-      .remove()
-      .catch(() => undefined);
+  const onAll = (script: string): Promise<unknown> =>
+    Promise.all(hosts.map((host) => host.run(['sh', '-c', script], { timeoutMs: PAUSE_TIMEOUT_MS })));
+  try {
+    await onAll(PAUSE_ETCD_SCRIPT);
+    await onAll(PACK_ETCD_SCRIPT);
+  } finally {
+    await onAll(RESUME_ETCD_SCRIPT);
   }
 }
 
-async function runScriptOnHost(lab: Testbed, host: string, script: string): Promise<void> {
-  await lab.host(host).run(['sh', '-c', script], { timeoutMs: SCRIPT_TIMEOUT_MS });
+/** Keeps the newest cluster for each input, as many as fit within the bounds. */
+export async function removeSurplusDisks(docker: Docker): Promise<void> {
+  const kept = new Set<string | undefined>();
+  let freeBytes = MAX_SAVED_GIB * 2 ** 30;
+  for (const { inputs, hasExpired, images } of await listSavedClusters(docker)) {
+    const isWanted = !hasExpired && !kept.has(inputs) && kept.size < MAX_SAVED_CLUSTERS;
+    const bytes = isWanted ? await ownBytesOf(docker, images) : Infinity;
+    if (bytes <= freeBytes) {
+      kept.add(inputs);
+      freeBytes -= bytes;
+      continue;
+    }
+    // The removal fails while a lab uses the image, and the next one tries again.
+    await Promise.allSettled(images.map(({ Id }) => docker.getImage(Id).remove()));
+  }
 }
 
-/** Returns the image tag of a host's saved disk. Characters that tags do not allow are replaced. */
-function savedDiskTag(key: string, host: string): string {
-  return `${SAVED_HOST_REPOSITORY}:${key}-${host.replaceAll(/[^\w.-]/g, '-')}`;
+/** Only the top layer is the disk's own. The others belong to the image of a blank host. */
+async function ownBytesOf(docker: Docker, images: readonly Docker.ImageInfo[]): Promise<number> {
+  const histories = await Promise.all(
+    images.map(({ Id }) => docker.getImage(Id).history() as Promise<readonly { readonly Size: number }[]>),
+  );
+  return histories.reduce((sum, [top]) => sum + (top?.Size ?? 0), 0);
+}
+
+/** Characters that tags do not allow are replaced. */
+function tagsOf(cluster: string, hosts: Description['hosts']): readonly string[] {
+  return hosts.map(({ name }) => `${SAVED_HOST_REPOSITORY}:${cluster}-${name.replaceAll(/[^\w.-]/g, '-')}`);
 }

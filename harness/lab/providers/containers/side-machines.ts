@@ -1,7 +1,7 @@
 // The containers of a lab that are no part of its cluster: the control machine for the user's commands, and the gateway.
 import { type Duplex, PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
-import type { TestbedDescriptor } from '../../../domain/description.ts';
+import { hostsOfLab, type TestbedDescriptor } from '../../../domain/description.ts';
 import { sideMachineAddresses } from '../../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import { DockerExecHost } from '../../../hosts/docker/docker-exec.ts';
@@ -17,7 +17,7 @@ export async function openControlMachine(
   image: string,
 ): Promise<ControlMachine> {
   const topology = requireDescribedTopology(lab.topology);
-  const { observer, hosts } = topology;
+  const { observer } = topology;
   const place = {
     name: 'holdfast-control',
     address: sideMachineAddresses(topology).control,
@@ -29,7 +29,7 @@ export async function openControlMachine(
     host: new DockerExecHost({ docker, ...place, container: container.id }),
     whileHostsMayReboot: async (work) => {
       const all = await Promise.all(
-        hosts.map(({ name }) => docker.getContainer(containerName(lab.runId, name)).inspect()),
+        hostsOfLab(topology).map(({ name }) => docker.getContainer(containerName(lab.runId, name)).inspect()),
       );
       const running = all.filter(({ State }) => State.Running && !State.Paused);
       // systemd ends a container with an exit code for a reboot, and without one for a shutdown.

@@ -4,6 +4,7 @@
 //
 // The kernel removes the device with its last mount (LO_FLAGS_AUTOCLEAR), when all processes of the container have ended. The
 // file is removed with the container's volume.
+import { FILL_VAR_FUNCTION } from './saved-archives.ts';
 
 /** The mount point of the host's Docker volume inside the container. */
 export const VOLUME_MOUNT_POINT = '/holdfast';
@@ -24,8 +25,6 @@ export const MOUNT_LOOP_FUNCTION = `mount_loop() {
   return 1
 }`;
 const LOOP_DETACH_TIMEOUT_S = 30;
-/** The path of the /var archive in an image of saved disks. The archive is unpacked over the /var of the host image. */
-export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
 
 /**
  * This script, which expects `set -e`, mounts /var and fills it with the image's content. The script copies the content itself, because the
@@ -38,24 +37,21 @@ export const SAVED_VAR_ARCHIVE = '/saved-var.tar';
  * Write barriers are off, because data that has reached the device survives the host in the machine's memory, as in a battery-backed disk
  * cache. With barriers, each fsync of etcd would also wait for everything that pods have written.
  */
-export const MOUNT_VAR_SCRIPT = `fill() {
-  cp -a /var/. "$1/"
-  [ ! -e ${SAVED_VAR_ARCHIVE} ] || tar -C "$1" --xattrs --xattrs-include='*' -xf ${SAVED_VAR_ARCHIVE}
-}
+export const MOUNT_VAR_SCRIPT = `${FILL_VAR_FUNCTION}
 [ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237 || true
 ${MOUNT_LOOP_FUNCTION}
 if [ ! -e ${VOLUME_MOUNT_POINT}/var ] && [ ! -e ${VOLUME_MOUNT_POINT}/var.img ]; then
   if losetup --find > /dev/null 2>&1 && truncate -s ${VAR_DISK_SIZE} ${VOLUME_MOUNT_POINT}/new.img &&
     mkfs.ext4 -q -F -m 0 -E nodiscard,lazy_itable_init=1,lazy_journal_init=1 ${VOLUME_MOUNT_POINT}/new.img; then
     mount_loop ${VOLUME_MOUNT_POINT}/new.img /mnt
-    fill /mnt
+    fill_var /mnt
     umount /mnt
     rm "$device"
     mv ${VOLUME_MOUNT_POINT}/new.img ${VOLUME_MOUNT_POINT}/var.img
   else
     rm -f ${VOLUME_MOUNT_POINT}/new.img
     mkdir -p ${VOLUME_MOUNT_POINT}/new
-    fill ${VOLUME_MOUNT_POINT}/new
+    fill_var ${VOLUME_MOUNT_POINT}/new
     mv ${VOLUME_MOUNT_POINT}/new ${VOLUME_MOUNT_POINT}/var
   fi
 fi

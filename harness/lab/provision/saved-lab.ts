@@ -1,0 +1,231 @@
+// Saves a lab that the user's commands have built, and brings it back. Besides its disks, that needs what holdfast learned about it.
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Cluster } from '../../cluster/cluster.ts';
+import { readRunningSettings } from '../../cluster/state/stamp.ts';
+import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
+import type { LabFacts } from '../../cluster/survey/known-cluster.ts';
+import type { BuildRemark } from '../../domain/build-remarks.ts';
+import type { ProvisionPlan } from '../../domain/topology/provision.ts';
+import { type DescribedTopology, requireDescribedTopology } from '../../domain/topology/topology.ts';
+import type { Host } from '../../hosts/host.ts';
+import type { Provider, Testbed } from '../../hosts/provider.ts';
+import { HoldfastError, WaitTimeoutError } from '../../util/errors.ts';
+import { trackTask } from '../../util/progress.ts';
+import { createSecretMasker } from '../../util/secrets.ts';
+import { StepError, type StepDuration } from '../../util/steps.ts';
+import { pluralize, truncateMiddle } from '../../util/text.ts';
+import { scaleTimeout } from '../../util/timeout-scale.ts';
+import { sleepFor, waitFor } from '../../util/wait.ts';
+import { restoreCluster } from '../build/create.ts';
+import type { NewCluster, NewClusterOptions, SaveDisks } from '../build/make-cluster.ts';
+import { readRemarks, recordRemarks } from '../build/user-files/remarks.ts';
+import { type DownloadRecord, readDownloads, writeDownloads } from '../gateway/record.ts';
+import {
+  type AuthorityFiles,
+  ensureGateway,
+  readAuthorityFiles,
+  restoreAuthorityFiles,
+} from '../gateway/start.ts';
+import { labFolder } from '../providers/lab-folder.ts';
+import { passesAnything } from './inputs.ts';
+import { addNamesToObserver } from './prepare.ts';
+import { type LeftFiles, loadLeftFiles, storeLeftFiles } from './read-back.ts';
+
+const NOTES_PATH = '/etc/holdfast/saved-lab.json';
+/** In the folder of the hosts' logs. It lists the images that a CI job may cache. */
+const CACHEABLE_DISKS_FILE = 'saved-disks.txt';
+/** A cluster that is not steady soon after its build would be blamed for that after a boot. */
+const STEADY_TIMEOUT_MS = 30_000;
+/** A pod network may add its rules and routes a little after its pods are ready. */
+const SETTINGS_TIMEOUT_MS = 10_000;
+const MAX_QUOTED_LENGTH = 200;
+
+export interface Inspection {
+  /** The hidden defects, which a boot could mend. */
+  readonly flaws: readonly string[];
+  /** Undefined if a part of the lab could not be read. */
+  readonly facts: LabFacts | undefined;
+}
+
+export interface SavedLabOptions extends NewClusterOptions {
+  readonly inspect: (lab: Testbed, signal: AbortSignal) => Promise<Inspection>;
+}
+
+interface Notes extends Inspection {
+  readonly savedAt: string;
+  readonly topology: DescribedTopology;
+  readonly files: LeftFiles;
+  readonly remarks: readonly BuildRemark[];
+  readonly downloads: readonly DownloadRecord[];
+  readonly authority: AuthorityFiles;
+  /** What only the memory of the hosts holds, so that a boot could undo it. */
+  readonly settings: readonly string[];
+}
+
+/** These are both kinds of remarks and IDs of findings. */
+const BOOT_REMARKS = ['not-back-after-boot', 'changed-by-boot'] as const;
+const isAboutBoot = (id: string): boolean => BOOT_REMARKS.some((one) => one === id);
+
+/** The cluster itself is the reason why its saved disks cannot be used. */
+export class BootError extends HoldfastError {
+  readonly remark: BuildRemark;
+
+  constructor(kind: (typeof BOOT_REMARKS)[number], text: string) {
+    super(text);
+    this.remark = { kind, program: 'cluster', where: 'provision', text };
+  }
+}
+
+function keeperOfNotes({ hosts: [first] }: Testbed): Host {
+  if (!first) throw new Error('the lab has no host');
+  return first;
+}
+
+export async function requireSteady(lab: Testbed, signal: AbortSignal): Promise<void> {
+  const cluster = await Cluster.attach(lab);
+  const limit = { timeoutMs: STEADY_TIMEOUT_MS, signal };
+  await waitFor('steady state', limit, createSteadyStatePoller(cluster)).finally(() => cluster.close());
+}
+
+export async function saveLab(
+  lab: Testbed,
+  { facts, flaws }: Inspection,
+  options: SavedLabOptions,
+  saveDisks: SaveDisks,
+): Promise<void> {
+  const topology = requireDescribedTopology(lab.descriptor.topology);
+  const [remarks, authority, settings] = await Promise.all([
+    readRemarks(lab),
+    readAuthorityFiles(lab.descriptor, options.provider),
+    readRunningSettings(lab),
+  ]);
+  // What an earlier boot has shown is not true of a later one that succeeds.
+  const linted = facts?.linted && {
+    ...facts.linted,
+    findings: facts.linted.findings.filter(({ id }) => !isAboutBoot(id)),
+  };
+  const notes: Notes = {
+    savedAt: new Date().toISOString(),
+    topology,
+    files: loadLeftFiles(topology),
+    remarks: remarks.filter(({ kind }) => !isAboutBoot(kind)),
+    downloads: readDownloads(options.runId),
+    authority,
+    settings,
+    flaws,
+    facts: facts && { ...facts, linted },
+  };
+  const keeper = keeperOfNotes(lab);
+  await keeper.upload(NOTES_PATH, JSON.stringify(notes), { mode: 0o600 });
+  await offerToCache(await saveDisks(lab).finally(() => keeper.run(['rm', NOTES_PATH])), options);
+}
+
+/** Only the first lab of a run is offered, which bounds the cache, and is the base if there is one. */
+async function offerToCache(
+  images: readonly string[],
+  { topology: { provision }, userPods, logFolder }: NewClusterOptions,
+): Promise<void> {
+  const mayHaveSecrets = (provision && passesAnything(provision)) || (userPods?.images.length ?? 0) > 0;
+  if (mayHaveSecrets && process.env['HOLDFAST_CACHE_SECRETS'] !== '1') return;
+  await mkdir(logFolder, { recursive: true });
+  await writeFile(join(logFolder, CACHEABLE_DISKS_FILE), `${images.join('\n')}\n`, { flag: 'wx' }).catch(
+    () => undefined,
+  );
+}
+
+/**
+ * @param hosts have booted from the disks of a lab with the same inputs
+ * @throws BootError if the cluster does not come back as it was
+ */
+export async function restoreLab(
+  hosts: Testbed,
+  plan: ProvisionPlan,
+  options: SavedLabOptions,
+): Promise<NewCluster> {
+  const { provider, runId, progress, signal } = options;
+  const keeper = keeperOfNotes(hosts);
+  const notes = JSON.parse((await keeper.download(NOTES_PATH)).toString()) as Notes;
+  const lab = await describeRestored(hosts, plan, notes, provider);
+  const startGateway = async (): Promise<void> => {
+    await writeDownloads(labFolder(runId), notes.downloads);
+    await restoreAuthorityFiles(lab.descriptor, provider, notes.authority);
+    const variables = plan.commands.flatMap((one) => one.variables);
+    await ensureGateway(lab.descriptor, provider, variables, signal);
+  };
+  await Promise.all([
+    startGateway(),
+    addNamesToObserver(lab, signal),
+    recordRemarks(lab, notes.remarks),
+    keeper.run(['rm', NOTES_PATH]),
+  ]);
+  const steps = await awaitReturn(lab, options);
+  const { facts } = await trackTask(progress, 'compared with the built lab', () =>
+    requireAsBuilt(lab, notes, options),
+  );
+  await offerToCache(hosts.restoredFrom ?? [], options);
+  return { lab, steps, facts };
+}
+
+/** The paths on this machine are those of the present run. */
+async function describeRestored(
+  { descriptor }: Testbed,
+  plan: ProvisionPlan,
+  { topology: saved, files, savedAt }: Notes,
+  provider: Provider,
+): Promise<Testbed> {
+  const { application, image, userFiles } = descriptor.topology;
+  const outcome = saved.provision?.outcome;
+  if (!outcome || !provider.redescribe) throw new Error('the saved lab has no description');
+  const topology = {
+    ...saved,
+    ...(application && { application }),
+    ...(image && { image }),
+    userFiles: await storeLeftFiles(descriptor.runId, files, userFiles),
+    provision: { ...plan, outcome: { ...outcome, savedAt } },
+  };
+  return provider.redescribe({ ...descriptor, topology });
+}
+
+async function awaitReturn(
+  lab: Testbed,
+  { progress, signal }: NewClusterOptions,
+): Promise<readonly StepDuration[]> {
+  return restoreCluster(lab, { progress, signal }).catch((thrown: unknown) => {
+    const cause = thrown instanceof StepError ? thrown.cause : thrown;
+    throw cause instanceof WaitTimeoutError ? new BootError('not-back-after-boot', cause.message) : thrown;
+  });
+}
+
+/**
+ * A boot drops a firewall rule that no file has, and makes programs read their files again. Either can turn a red run green.
+ * @returns what is known about the lab
+ */
+async function requireAsBuilt(
+  lab: Testbed,
+  notes: Notes,
+  { inspect, signal }: SavedLabOptions,
+): Promise<Inspection> {
+  const untilMs = performance.now() + scaleTimeout(SETTINGS_TIMEOUT_MS);
+  let change = describeChange(notes.settings, await readRunningSettings(lab));
+  while (change !== undefined && performance.now() < untilMs) {
+    await sleepFor(1_000, signal);
+    change = describeChange(notes.settings, await readRunningSettings(lab));
+  }
+  const inspection = change === undefined && notes.flaws.length > 0 ? await inspect(lab, signal) : notes;
+  change ??= describeChange(notes.flaws, inspection.flaws);
+  if (change !== undefined) throw new BootError('changed-by-boot', change);
+  return inspection;
+}
+
+/** Returns undefined if both have the same lines. */
+function describeChange(built: readonly string[], booted: readonly string[]): string | undefined {
+  const [before, after] = [new Set(built), new Set(booted)];
+  const [first, ...others] = [
+    ...[...before.difference(after)].map((line) => `loses "${line}"`),
+    ...[...after.difference(before)].map((line) => `gains "${line}"`),
+  ];
+  const more = others.length > 0 ? `, and has ${pluralize(others.length, 'more difference')}` : '';
+  // A secret that is cut in two would not be masked later.
+  return first && `${truncateMiddle(createSecretMasker()(first), MAX_QUOTED_LENGTH)}${more}`;
+}
