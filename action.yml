@@ -19,6 +19,9 @@ inputs:
   arguments:
     description: Further arguments of holdfast run, watch or lint
     default: ''
+  base:
+    description: In a pull request, first apply the commit to a running lab of its base, if the topology has the key provision
+    default: 'true'
   artifact:
     description: Name of the artifact with the reports. If the workflow already has such an artifact, the name gets a suffix.
     default: holdfast-report
@@ -111,8 +114,15 @@ runs:
         IMAGES: ${{ runner.temp }}/holdfast-images.tar
         HOLDFAST_DOWNLOAD_CACHE: ${{ runner.temp }}/holdfast-downloads
         HOLDFAST_KUBERNETES: ${{ inputs.kubernetes }}
+        HAS_BASE: ${{ inputs.base }}
+        BASE: ${{ github.event.pull_request.base.sha }}
         ARGUMENTS: ${{ inputs.scenarios }} ${{ inputs.arguments }}
       run: |
+        if [ "$HAS_BASE" = true ] && [ -n "$BASE" ]; then
+          # A shallow clone lacks the base. If it cannot be fetched and the run needs it, holdfast says so.
+          git cat-file -e "$BASE" 2> /dev/null || git fetch --quiet --depth 1 origin "$BASE" || true
+          export HOLDFAST_PULL_REQUEST_BASE=$BASE
+        fi
         [ ! -f "$IMAGES" ] || sudo docker load --quiet --input "$IMAGES"
         # If this run ends before it has a report, that of an earlier run must not be taken for it.
         rm -f holdfast-reports/latest
@@ -138,7 +148,10 @@ runs:
         find holdfast-reports -mindepth 2 -type f -not -path "holdfast-reports/$latest/*" -not -name result.json -delete
         # Docker lists the newest image of each name first. A tag is a digest of all that went into the image, such as the release.
         tags=$(sudo docker image ls --filter label=holdfast --filter dangling=false --format '{{.Repository}}:{{.Tag}}' |
-          awk -F : '!seen[$1]++' | sort)
+          awk -F : '$1 != "holdfast/saved-host" && !seen[$1]++' | sort)
+        # holdfast lists the disks of its lab only if they may be cached.
+        saved=holdfast-reports/latest/hosts/saved-disks.txt
+        [ ! -f $saved ] || ! xargs sudo docker image inspect < $saved > /dev/null 2>&1 || tags="$tags $(cat $saved)"
         key=$KEY_PREFIX$(sha256sum <<< "$tags" | cut -c 1-16)
         [ -n "$tags" ] && [ "$key" != "$RESTORED_KEY" ] || exit 0
         sudo docker save --output "$IMAGES" $tags

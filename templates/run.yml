@@ -17,6 +17,10 @@ spec:
       default: v1.34.3
       description: Kubernetes release, latest, or empty for the release in your kubeadm configuration; trends compare only runs of the same release
     arguments: { type: string, default: '', description: Further arguments of holdfast run }
+    base:
+      type: boolean
+      default: true
+      description: In a merge request, first apply the commit to a running lab of its base, if the topology has the key provision
     gate:
       type: boolean
       default: true
@@ -49,6 +53,13 @@ spec:
     - case ${DOCKER_HOST:-} in tcp://docker:*) unset DOCKER_HOST DOCKER_TLS_VERIFY DOCKER_CERT_PATH ;; esac
     # If this run ends before it has a report, that of an earlier run must not be taken for it.
     - rm -f holdfast-reports/latest
+    # A shallow clone lacks the base. If it cannot be fetched and the run needs it, holdfast says so.
+    - |
+      base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-}}
+      if [ "$[[ inputs.base ]]" = true ] && [ -n "$base" ]; then
+        git cat-file -e "$base" 2> /dev/null || git fetch --quiet --depth 1 origin "$base" || true
+        export HOLDFAST_PULL_REQUEST_BASE=$base
+      fi
     # Understands quotes, and runs nothing that the inputs contain.
     - |
       words=$(printf '%s\n' "$ARGUMENTS" | xargs -r printf '%s\n') || exit 3

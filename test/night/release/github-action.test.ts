@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { imageSpecs } from '../../../harness/lab/images/catalogue.ts';
@@ -65,12 +65,18 @@ async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): 
   execFileSync('docker', ['save', '--output', join(temp, 'holdfast-images.tar'), tag]);
   execFileSync('chown', ['--recursive', USER, cwd]);
   const fill = (text: string): string =>
-    withInputs(text, /\$\{\{ (?:inputs|runner|steps\.\w+\.outputs)\.([\w-]+) \}\}/g, action.inputs, {
-      'cache-matched-key': '',
-      ...chosen,
-      ...outputsIn(cwd),
-      temp,
-    });
+    withInputs(
+      text,
+      /\$\{\{ (?:inputs|runner|github\.event\.pull_request\.base|steps\.\w+\.outputs)\.([\w-]+) \}\}/g,
+      action.inputs,
+      {
+        'cache-matched-key': '',
+        sha: '',
+        ...chosen,
+        ...outputsIn(cwd),
+        temp,
+      },
+    );
   const said: string[] = [];
   for (const { id, run, env = {} } of action.runs.steps) {
     // test/no-lab/programs/watch.test.ts and test/no-lab/programs/lint-in-ci.test.ts
@@ -122,6 +128,15 @@ test('the images are cached again only when they change, also if no input names 
   expect(first).toMatch(/^holdfast-images\/\/\w{8}\/\w{16}$/);
   expect(await savedKey(first)).toBeUndefined();
   const { tag } = plannedImage(await planImages(imageSpecs(DEFAULT_PROFILE)), 'pause');
+  const disk = 'holdfast/saved-host:of-the-test';
+  execFileSync('docker', ['tag', tag, disk]);
+  onTestFinished(() => void execFileSync('docker', ['rmi', disk]));
+  expect(await savedKey(first), 'a disk that may have secrets').toBeUndefined();
+  const list = join(cwd, 'holdfast-reports', LATEST, 'hosts/saved-disks.txt');
+  mkdirSync(dirname(list));
+  writeFileSync(list, `${disk}\n`);
+  expect(await savedKey(first)).toSatisfy((key) => key !== undefined && key !== first);
+  rmSync(list);
   execFileSync('docker', ['tag', tag, 'holdfast/another:release']);
   onTestFinished(() => void execFileSync('docker', ['rmi', 'holdfast/another:release']));
   expect(await savedKey(first)).toSatisfy((key) => key !== undefined && key !== first);

@@ -118,7 +118,7 @@ const scriptOfTemplate = (name: string): string => {
   );
   return (job as { script: string[] }).script
     .join('\n')
-    .replaceAll(/\$\[\[ inputs\.(gate|package) \]\]/g, 'false');
+    .replaceAll(/\$\[\[ inputs\.(base|gate|package) \]\]/g, 'false');
 };
 
 test.each(
