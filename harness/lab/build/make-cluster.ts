@@ -119,8 +119,8 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
   });
   if (disks === undefined || made.lab.restoredFrom) return made;
   const saveDisks: SaveDisks = async (lab) => (await provider.save?.(lab, disks, signal)) ?? [];
-  await trackTask(progress, 'disks saved for the next cluster', () => save(saveDisks, made.lab)).catch(
-    () => undefined,
+  await trackTask(progress, 'disks saved for the next cluster', () => save(saveDisks, made.lab)).catch(() =>
+    signal.throwIfAborted(),
   );
   return made;
 }

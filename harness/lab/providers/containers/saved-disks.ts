@@ -91,17 +91,18 @@ export async function saveDisks(
   const labels = { ...imageLabels(SAVED_HOST_IMAGE_NAME), [CLUSTER_LABEL]: name, [INPUTS_LABEL]: inputs };
   try {
     await packArchives(lab, signal);
-    await Promise.all(
-      hostsOfLab(topology).map((host, index) =>
-        docker.getContainer(containerName(runId, host.name)).commit({
-          repo: SAVED_HOST_REPOSITORY,
-          tag: tags[index]?.split(':')[1],
-          pause: false,
-          changes: Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`),
-          abortSignal: signal,
-        }),
+    const changes = Object.entries(labels).map(([label, value]) => `LABEL ${label}=${value}`);
+    const images = await Promise.all(
+      hostsOfLab(topology).map(
+        (host) =>
+          docker
+            .getContainer(containerName(runId, host.name))
+            .commit({ pause: false, changes, abortSignal: signal }) as Promise<{ readonly Id: string }>,
       ),
     );
+    // The engine completes an aborted commit without the archives, so only the tags make the disks usable.
+    for (const [index, { Id }] of images.entries())
+      await docker.getImage(Id).tag({ repo: SAVED_HOST_REPOSITORY, tag: tags[index]?.split(':')[1] ?? '' });
   } finally {
     await Promise.all(allHostsOf(lab).map((host) => host.run(['sh', '-c', REMOVE_ARCHIVES_SCRIPT])));
   }
