@@ -174,7 +174,8 @@ function lintTrackScript(
       what: `vrrp_script ${name} has no weight`,
       consequence:
         'a host whose check fails cannot hold the VIP: if it fails on all hosts, as when etcd loses its quorum, no host holds the VIP',
-      remedy: 'set a negative weight that exceeds the difference between the priorities',
+      remedy:
+        'set a negative weight that exceeds the difference between the priorities, unless a holder that is cut off from the others must give up the VIP',
     });
   }
   return findings;

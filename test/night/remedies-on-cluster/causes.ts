@@ -8,6 +8,8 @@ export interface CauseRemedy {
   readonly shownBy?: readonly [run: string, limit?: string];
   /** On the test cluster. */
   readonly follow?: Scripts;
+  /** A note of lint that is the price of following it, and that the remedy names. */
+  readonly brings?: string;
   /** A finding of lint that advises the same change, and is tried with it. */
   readonly like?: string;
   /** Why it changes no setting. */
@@ -202,6 +204,7 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
   },
   'second-holder-cannot-serve': {
     says: 'Remove the weight from the health check',
+    brings: 'check-without-weight',
     follow: onMasters(`edit ${CONF} '/^ *weight /d'`),
   },
   'vip-returns-too-early': {

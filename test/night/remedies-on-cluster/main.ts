@@ -1,5 +1,5 @@
 // The part `remedies-on-cluster` of the night. Follows the remedies of findings and of causes on the test cluster. Afterwards lint has to
-// find nothing new, and the cluster has to pass a failover.
+// find nothing that the remedies did not announce, and the cluster has to pass a failover.
 import { runLabProgram } from '../../fixtures/lab-program.ts';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
 import type { LintFinding } from '../../../harness/domain/finding.ts';
@@ -14,6 +14,7 @@ import { type FollowedRemedy, REMEDY_ROUNDS, type Scripts } from './findings.ts'
 
 /** The scripts set flags in manifests only, which lint rightly reports. */
 const SET_BY_HAND = 'flags-not-in-kubeadm-config';
+const ANNOUNCED = Object.values(CAUSE_REMEDIES).flatMap(({ brings }) => brings ?? []);
 const FAILOVER = 'kill-apiserver-on-vip-holder';
 
 /** Collects what goes wrong, because a second try needs a new cluster. */
@@ -50,7 +51,10 @@ class Trial {
     const { findings, notChecked } = await this.#user.lint();
     console.log(`followed: ${names.join(', ')}`);
     const added = findings.filter(
-      ({ id }) => id !== SET_BY_HAND && this.#before.every((one) => one.id !== id),
+      ({ id, severity }) =>
+        id !== SET_BY_HAND &&
+        !(severity === 'note' && ANNOUNCED.includes(id)) &&
+        this.#before.every((one) => one.id !== id),
     );
     for (const text of [...added.map(({ id, what }) => `${id}: ${what}`), ...notChecked])
       this.#note(`afterwards: ${text}`);

@@ -46,11 +46,11 @@ test('every cause has an entry', () => {
 
 test.each(Object.entries(CAUSE_REMEDIES))(
   '%s advises what is followed',
-  (name, { says, shownBy, like, follow, nothingToSet }) => {
+  (name, { says, brings = '', shownBy, like, follow, nothingToSet }) => {
     expect(follow ?? nothingToSet ?? TRIED.find((id) => id === like)).toBeDefined();
-    expect(shownBy ? remedyIn(name, ...shownBy) : CAUSES.find((one) => one.name === name)?.rule).toContain(
-      says,
-    );
+    const text = shownBy ? remedyIn(name, ...shownBy) : CAUSES.find((one) => one.name === name)?.rule;
+    expect(text).toContain(says);
+    expect(text).toContain(brings);
   },
 );
 

@@ -38,7 +38,7 @@ export const secondHolderCannotServe: Cause = {
       const holders = vipHoldersAt(record, fromMs);
       const remedy = damageFromFaults(...phase.inForce).isFrozen(unfit)
         ? 'Let a hardware watchdog reset a host that freezes (RuntimeWatchdogSec in systemd), or put a load balancer in front of the apiservers'
-        : 'Remove the weight from the health check of keepalived, so that a host whose apiserver does not work gives up the VIP even if it hears no other host';
+        : 'Remove the weight from the health check of keepalived, so that a host whose apiserver does not work gives up the VIP even if it hears no other host. No host then holds the VIP while all checks fail, which lint notes as check-without-weight';
       return {
         steps: [
           injectionStep(fault),
