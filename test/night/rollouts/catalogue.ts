@@ -1,4 +1,4 @@
-// Commits to examples/ansible that differ in what they cost a running cluster: five bad ones, their safe forms, and an empty one.
+// Commits to examples/ansible that differ in what they cost a running cluster: five bad ones, their safe forms, a new host, and an empty one.
 export interface Rollout {
   readonly name: string;
   /** Each has a file, a text in it, and what replaces that text. The empty text is the end of the file. */
@@ -97,6 +97,14 @@ export const ROLLOUTS: readonly Rollout[] = [
       ],
     ],
     says: /haproxy on cp-/,
+  },
+  {
+    name: 'new-worker',
+    edits: [
+      ['lab.yaml', 'provision:', '  - { name: worker-3, address: 10.10.41.23, roles: [node] }\nprovision:'],
+      ['inventory/hosts.yml', '', '    worker-3: { ansible_host: 10.10.41.23 }\n'],
+    ],
+    says: /kubelet on worker-3/,
   },
   { name: 'empty', edits: [], says: /nothing changed on any host/ },
 ];
