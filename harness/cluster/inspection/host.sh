@@ -92,7 +92,7 @@ server_in() {
   [ "$(grep -c '^ *server:' "$conf")" = 1 ] || return 1
   server=$(setting server)
   target=${server#*://} && target=${target%%[:/]*}
-  listed=$(awk -v name="$target" '{ sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name) print $1 }' "${2%"$1"}/etc/hosts")
+  listed=$(awk -v name="$target" '{ sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name) print $1 }' "$root/etc/hosts")
   fact server "$name" "$1" "$server" "$(echo "${listed:-$(getent ahosts "$target")}" | cut -d ' ' -f 1 | sort -u | xargs)"
 }
 
@@ -104,6 +104,7 @@ other_kubeconfigs() {
       /etc/*) name='the network plugin' ;;
       *) name=$(find /var/log/pods -maxdepth 1 -name "*_$(echo "$file" | cut -d / -f 6)" | cut -d _ -f 2) && name="a Secret of ${name:-a pod}" ;;
     esac
+    root=''
     server_in "$file" "$file"
   done
 }

@@ -60,3 +60,11 @@ test.each([
   const facts = execFileSync('sh', { input, encoding: 'utf8' });
   expect(facts).toBe(isLost ? 'socket-folder\thaproxy\t/run/own-lb\n' : '');
 });
+
+test('a pod resolves its server with its own names, although its kubeconfig is read on the host', () => {
+  const input = `${FUNCTIONS}
+    name=kube-scheduler root=$(mktemp -d) file=$(mktemp) && mkdir "$root/etc"
+    echo '192.0.2.11 localhost' > "$root/etc/hosts"; echo 'server: https://localhost:6443' > "$file"
+    server_in "$file" "$file"; rm -r "$root" "$file"`;
+  expect(execFileSync('sh', { input, encoding: 'utf8' })).toMatch(/:6443\t192\.0\.2\.11\n$/);
+});
