@@ -1,4 +1,5 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
@@ -8,7 +9,7 @@ import { digestsOfPassed, isBuiltFrom, recordPassed } from './inputs.ts';
 const LAB = `hosts: [{ name: a, address: 10.1.0.11 }]
 provision: [{ run: 'true', with: [TOKEN, password] }]
 `;
-let root = '';
+const root = join(tmpdir(), `holdfast-inputs-${randomUUID()}`);
 const write = (name: string, text: string): void => writeFileSync(join(root, 'repository', name), text);
 
 function load() {
@@ -18,8 +19,7 @@ function load() {
 }
 
 beforeEach(() => {
-  root = mkdtempSync(join(tmpdir(), 'holdfast-inputs-'));
-  mkdirSync(join(root, 'repository'));
+  mkdirSync(join(root, 'repository'), { recursive: true });
   vi.stubEnv('HOLDFAST_STATE_DIR', join(root, 'state')).stubEnv('TOKEN', 'one');
   write('lab.yaml', LAB);
   write('password', 'one');
