@@ -60,7 +60,7 @@ async function measure(signal: AbortSignal): Promise<void> {
   const savingS = secondsOf(built, /disks saved/) - secondsOf(built, /files checked/);
   const builtS = built.toFaultS - savingS;
   console.log(
-    `new lab: ${builtS.toFixed(0)} s, of which the installer ${secondsOf(built, /provision\[/).toFixed(0)} s; saving adds ${savingS.toFixed(0)} s`,
+    `new lab: ${builtS.toFixed(0)} s; installer: ${secondsOf(built, /provision\[/).toFixed(0)} s; saving adds ${savingS.toFixed(0)} s`,
   );
   console.log(`saved lab: ${booted.toFaultS.toFixed(0)} s; ratio ${(booted.toFaultS / builtS).toFixed(2)}`);
   for (const { name, ms } of booted.steps)

@@ -28,7 +28,7 @@ const VARIABLE_NAME_PATTERN = /^[A-Z_][A-Z\d_]*$/;
 const MAX_COPY_MIB = 2048;
 
 /**
- * @param secret the files of which only the names count
+ * @param secret the files whose content is left out
  * @throws UsageError if the files are too large for a lab
  */
 export function digestOfFiles(

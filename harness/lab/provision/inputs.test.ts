@@ -46,7 +46,7 @@ test.each([
   },
 );
 
-test('lint finds a lab without its variables, but no lab of which they are unknown', async () => {
+test('lint finds a lab without its variables, but no lab that lacks their record', async () => {
   const { topology, plan } = load();
   await recordPassed('lab', digestsOfPassed(plan));
   vi.stubEnv('TOKEN', undefined);

@@ -1,4 +1,4 @@
-// Saves a lab that the user's commands have built, and brings it back. Besides its disks, that needs what holdfast learned about it.
+// Saves a lab that the user's commands have built, and brings it back. The disks also hold the lab's description and findings.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Cluster } from '../../cluster/cluster.ts';

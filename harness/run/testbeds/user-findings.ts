@@ -30,7 +30,7 @@ interface LintedLab {
   readonly described: Description;
   /** False if something could not be read that another attempt may be able to read. */
   readonly isComplete: boolean;
-  /** The defects, and the files that their programs have yet to read, whoever is responsible for those. */
+  /** The user's defects, and every file that changed after its program started. */
   readonly flaws: readonly string[];
 }
 

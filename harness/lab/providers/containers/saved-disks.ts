@@ -136,7 +136,7 @@ async function packArchives(lab: Testbed, signal: AbortSignal): Promise<void> {
 }
 
 /** Keeps the newest cluster for each input, as many as fit within the bounds. */
-export async function removeSurplusDisks(docker: Docker): Promise<void> {
+async function removeSurplusDisks(docker: Docker): Promise<void> {
   const kept = new Set<string | undefined>();
   let freeBytes = MAX_SAVED_GIB * 2 ** 30;
   for (const { inputs, hasExpired, images } of await listSavedClusters(docker)) {
