@@ -66,7 +66,7 @@ function readStoredBaselines(path: string): z.infer<typeof baselinesSchema> {
 }
 
 /** Reads the baselines, but treats an invalid file as empty, so that the run still gets its report. `holdfast trend` prints the error. */
-export function readBaselinesOrEmpty(run?: RunResultFile['run']): Baselines {
+export function readBaselinesOrEmpty(run?: Pick<RunResultFile['run'], 'topologyFile'>): Baselines {
   try {
     return readBaselines(findSettingsFile(run?.topologyFile));
   } catch (thrown) {

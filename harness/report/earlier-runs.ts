@@ -1,14 +1,14 @@
 // Finds what a run is compared with: the earlier runs with the same topology, release and provider, and the accepted baseline.
-import { closeSync, existsSync, openSync, readdirSync, readSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { closeSync, existsSync, openSync, readSync } from 'node:fs';
+import { dirname } from 'node:path';
 import type { RunStarted } from '../record/events.ts';
 import { parseEvent } from '../record/journal.ts';
 import { readBaselinesOrEmpty } from './baseline-file.ts';
-import { readResult, RUN_ID_PATTERN } from './history.ts';
-import { withReferenceRuns } from './reference-runs.ts';
+import { readRunHistory } from './history.ts';
 import type { RunReport } from './report.ts';
 import { findChangedFiles } from './trend/changed-files.ts';
-import { comparableRunKey, type TrendRun, toTrendRun } from './trend/measures.ts';
+import { comparableRunKey, type TrendRun } from './trend/measures.ts';
+import { DEFAULT_EARLIER_RUNS } from './trend/trend.ts';
 
 /** This many bytes are enough to hold the first event of a journal. */
 const MAX_FIRST_EVENT_BYTES = 256 * 1024;
@@ -19,10 +19,7 @@ export type ComparisonReferences = Pick<RunReport, 'earlier' | 'baseline' | 'cha
 export function readComparisonReferences(folder: string, { result }: RunReport): ComparisonReferences {
   const { run, userFiles } = result;
   const kind = comparableRunKey(run);
-  // The user's files can choose the release of Kubernetes, so the last good run may have had another release.
-  const runs = tryReadEarlierRuns(dirname(folder), run.id, (other) =>
-    userFiles ? other.topology === run.topology : comparableRunKey(other) === kind,
-  );
+  const runs = readEarlierRuns(dirname(folder), run.id, kind);
   const earlier = runs.filter((other) => comparableRunKey(other) === kind).reverse();
   const baselines = readBaselinesOrEmpty(run);
   const changedFiles = findChangedFiles(
@@ -37,30 +34,17 @@ export function readComparisonReferences(folder: string, { result }: RunReport):
   };
 }
 
-type RunFilter = (run: Parameters<typeof comparableRunKey>[0]) => boolean;
-
-/** Returns the wanted runs before the given one, oldest first. */
-function tryReadEarlierRuns(reports: string, id: string, isWanted: RunFilter): readonly TrendRun[] {
+/** Returns the runs before the given one, oldest first. They are of every kind, because the last good run may have had another release. */
+function readEarlierRuns(reports: string, id: string, kind: string): readonly TrendRun[] {
   try {
-    return readEarlierRuns(reports, id, isWanted);
+    const { runs } = readRunHistory(reports, (listed) =>
+      listed.filter((other) => other.id < id && other.kind === kind).slice(-DEFAULT_EARLIER_RUNS),
+    );
+    return runs.filter((other) => other.id < id);
   } catch {
     // Old run folders may contain anything, and the report is still useful without a comparison.
     return [];
   }
-}
-
-function readEarlierRuns(reports: string, id: string, isWanted: RunFilter): readonly TrendRun[] {
-  const ids = readdirSync(reports).filter((name) => RUN_ID_PATTERN.test(name) && name < id);
-  const runs: TrendRun[] = [];
-  for (const earlier of ids) {
-    // Filter by the first line of the journal, which is faster to read than result.json. The journal may be missing, because CI keeps only
-    // the results.
-    const run = readRunStartedEvent(join(reports, earlier, 'journal.jsonl'));
-    if (run && !isWanted({ ...run, topology: run.topology.name })) continue;
-    const found = readResult(join(reports, earlier, 'result.json'));
-    if (!('missing' in found)) runs.push(toTrendRun(found));
-  }
-  return withReferenceRuns(reports, runs).filter((night) => night.id < id && isWanted(night));
 }
 
 export function readRunStartedEvent(journal: string): RunStarted | undefined {

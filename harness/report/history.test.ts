@@ -8,6 +8,7 @@ import { reportOf, reportOfText } from '../../test/fixtures/runs/record-of.ts';
 import { caseText } from '../../test/no-lab/journals/stored.ts';
 import { UsageError } from '../util/errors.ts';
 import { readRunHistory } from './history.ts';
+import { readResult } from './stored-result.ts';
 import { toTrendRun } from './trend/measures.ts';
 
 const test = base.extend<{ reports: string }>({
@@ -32,8 +33,8 @@ describe('readRunHistory', () => {
     write(reports, '20260204-020000-0004', result.slice(0, 100));
     write(reports, '20260205-020000-0005', '{"schemaVersion": 2}');
     write(reports, 'something else', result);
-    const { results, unreadable } = readRunHistory(reports);
-    expect(results).toHaveLength(2);
+    const { listed, unreadable } = readRunHistory(reports);
+    expect(listed).toHaveLength(2);
     expect(unreadable).toEqual([
       expect.stringMatching(/^20260203-020000-0003: .*result\.json does not exist$/),
       expect.stringMatching(/^20260204-020000-0004: .* cannot be read: /),
@@ -46,11 +47,12 @@ describe('readRunHistory', () => {
       readFileSync(join(import.meta.dirname, '../../test/fixtures/stored/result-1.json.gz')),
     );
     write(reports, '20260201-020000-0001', stored.toString());
-    const { results, unreadable } = readRunHistory(reports);
+    const { runs, unreadable } = readRunHistory(reports);
     const { result } = reportOfText(caseText('haproxy-checks-every-10s'));
     expect(unreadable).toEqual([]);
-    expect(results[0]?.scenarios[0]?.outages).toEqual(result.scenarios[0]?.outages);
-    expect(results.map(toTrendRun)).toEqual([toTrendRun(result)]);
+    const read = readResult(join(reports, '20260201-020000-0001/result.json'));
+    expect('scenarios' in read && read.scenarios[0]?.outages).toEqual(result.scenarios[0]?.outages);
+    expect(runs).toEqual([toTrendRun(result)]);
   });
 
   test('older results, which only name their probes, give the same measures, except for reads', ({
@@ -62,9 +64,9 @@ describe('readRunHistory', () => {
       probes: scenario.probes.map(({ name, samples, failures }) => ({ name, samples, failures })),
     }));
     write(reports, '20260201-020000-0001', JSON.stringify({ ...result, schemaVersion: 1, scenarios }));
-    const [read] = readRunHistory(reports).results;
+    const [read] = readRunHistory(reports).runs;
     const expected = toTrendRun(result);
-    expect(read && toTrendRun(read)).toEqual({
+    expect(read).toEqual({
       ...expected,
       scenarios: expected.scenarios.map((one) => ({
         ...one,

@@ -1,15 +1,12 @@
 // Serves recorded runs on the loopback interface: the files of one folder, and an index of all runs.
 import { once } from 'node:events';
-import { statSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import sirv from 'sirv';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { readBaselinesOrEmpty } from './baseline-file.ts';
-import { readRunHistory, readResult } from './history.ts';
+import { readRunHistory } from './history.ts';
 import { buildPageAssets } from './page-assets.ts';
-import { withReferenceRuns } from './reference-runs.ts';
 import { renderIndexPage } from './trend/index-page.ts';
-import { toTrendRun } from './trend/measures.ts';
 
 const LOOPBACK_ADDRESS = '127.0.0.1';
 /** The pages contain output of other programs, so this policy forbids them to load anything from elsewhere. */
@@ -25,8 +22,6 @@ export interface RunningReportServer {
   close(): Promise<void>;
 }
 
-type ReadResultOutcome = ReturnType<typeof readResult>;
-
 /**
  * Serves a folder of runs until `close` is called.
  * @param port the port to listen on, or 0 for any free port
@@ -34,25 +29,10 @@ type ReadResultOutcome = ReturnType<typeof readResult>;
  */
 export async function serveReports(reports: string, port: number): Promise<RunningReportServer> {
   const assets = buildPageAssets();
-  const known = new Map<string, { readonly mtimeMs: number; readonly result: ReadResultOutcome }>();
-  /** Reads a result again only if its file has changed. */
-  const read = (path: string): ReadResultOutcome => {
-    const mtimeMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-    const before = known.get(path);
-    const result = before?.mtimeMs === mtimeMs ? before.result : readResult(path);
-    known.set(path, { mtimeMs, result });
-    return result;
-  };
   const index = async (): Promise<string> => {
-    const { results, unreadable, isNewestDamaged } = readRunHistory(reports, read);
-    const nights = withReferenceRuns(reports, results.map(toTrendRun));
-    return renderIndexPage(results, {
-      style: (await assets).style,
-      unreadable,
-      nights,
-      isNewestDamaged,
-      baselines: readBaselinesOrEmpty(results.at(-1)?.run),
-    });
+    const history = readRunHistory(reports);
+    const baselines = readBaselinesOrEmpty(history.listed.at(-1));
+    return renderIndexPage(history, { style: (await assets).style, baselines });
   };
   return serveFolder(reports, port, ({ url }, response) => {
     if (!['/', '/index.html'].includes(url?.split('?')[0] ?? '')) return false;

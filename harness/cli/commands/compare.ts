@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { pasteableCommand } from '../../hosts/host.ts';
 import type { RunResultFile } from '../../judge/result/result.ts';
-import { readResult } from '../../report/history.ts';
+import { readResult } from '../../report/stored-result.ts';
 import { type TrendMeasure, TREND_MEASURES, type TrendRun, toTrendRun } from '../../report/trend/measures.ts';
 import { median } from '../../report/trend/statistics.ts';
 import { UsageError } from '../../util/errors.ts';

@@ -6,7 +6,7 @@ import { findSettingsFile } from '../../config/project.ts';
 import type { LaterSettings } from '../../judge/verdict/later-settings.ts';
 import { readRunStartedEvent } from '../../report/earlier-runs.ts';
 import { backUpResultIfVerdictChanged, numberedScenarioName } from '../../report/former-result.ts';
-import { readResult } from '../../report/history.ts';
+import { readResult } from '../../report/stored-result.ts';
 import { buildPageAssets } from '../../report/page-assets.ts';
 import type { RunReport } from '../../report/report.ts';
 import { cleanupFailureLines, verdictText } from '../../report/reporters/digest.ts';

@@ -8,14 +8,15 @@ import {
   renderBaselinesYaml,
   readBaselines,
 } from '../../report/baseline-file.ts';
-import { readRunHistory } from '../../report/history.ts';
+import { readRunHistory, recentRuns } from '../../report/history.ts';
 import { buildPageAssets } from '../../report/page-assets.ts';
-import { saveReferenceRuns, withReferenceRuns } from '../../report/reference-runs.ts';
+import { saveReferenceRuns } from '../../report/reference-runs.ts';
+import { decisiveRuns } from '../../report/trend/decisive-runs.ts';
 import { renderIndexPage } from '../../report/trend/index-page.ts';
-import { comparableRunKey, type TrendRun, toTrendRun } from '../../report/trend/measures.ts';
+import { comparableRunKey, type TrendRun } from '../../report/trend/measures.ts';
 import { baselineFromComparison, compareRunHistory } from '../../report/trend/regressions.ts';
 import { renderTrendText } from '../../report/trend/text.ts';
-import { type Trend, computeTrend } from '../../report/trend/trend.ts';
+import { type Trend, computeTrend, DEFAULT_EARLIER_RUNS } from '../../report/trend/trend.ts';
 import { editableSettingsPath, replaceSettingsKey } from '../../run/options/settings-edit.ts';
 import { integerValueInRange } from '../../run/options/values.ts';
 import { EXIT_CODES, UsageError } from '../../util/errors.ts';
@@ -65,9 +66,9 @@ export function defineCommand(command: Command): void {
     .option('--reports <dir>', 'directory with the recorded runs', 'reports')
     .option(
       '--last <n>',
-      'maximum number of earlier runs in the tables',
+      'maximum number of earlier runs in the tables and charts',
       flagParser(integerValueInRange(1)),
-      30,
+      DEFAULT_EARLIER_RUNS,
     )
     .option(
       '--newest <n>',
@@ -86,13 +87,16 @@ export function defineCommand(command: Command): void {
 }
 
 async function showTrend(flags: TrendFlags): Promise<void> {
-  const { reports } = flags;
-  const { results, unreadable, isNewestDamaged } = readRunHistory(reports);
-  const settings = announceSettingsFile(flags, results.at(-1)?.run.topologyFile);
+  const { reports, last, newest, against } = flags;
+  const history = readRunHistory(reports, (all) => [
+    ...recentRuns(all, last + newest - 1),
+    ...all.filter(({ id }) => id === against),
+  ]);
+  const { listed, runs: trendRuns, unreadable, isNewestDamaged } = history;
+  const settings = announceSettingsFile(flags, listed.at(-1)?.topologyFile);
   let baselines = readBaselines(settings);
   const index = join(reports, 'index.html');
   const isIndexForeign = isForeignFile(index, /<title>holdfast: /);
-  const trendRuns = withReferenceRuns(reports, results.map(toTrendRun));
   const trend = requireTrend(trendRuns, baselines, unreadable, flags);
   const [kind = ''] = trend.fresh.map(comparableRunKey);
   const alike = trendRuns.filter((trendRun) => comparableRunKey(trendRun) === kind);
@@ -111,22 +115,18 @@ async function showTrend(flags: TrendFlags): Promise<void> {
     ...unreadable
       .slice(-1)
       .map(
-        (last) =>
-          `Skipped ${pluralize(unreadable.length, 'run')} without a readable result. The last is ${last}`,
+        (one) =>
+          `Skipped ${pluralize(unreadable.length, 'run')} without a readable result. The last is ${one}`,
       ),
-    ...(flags.against === undefined ? writeBaselineOrProposal(trend, proposed, settings, flags) : []),
+    ...(against === undefined ? writeBaselineOrProposal(trend, proposed, settings, flags) : []),
     ...(isIndexForeign
       ? [`${index} is kept, because holdfast did not write it. holdfast serve shows the trend.`]
       : []),
   ];
   if (flags.accept) baselines = proposed;
-  saveReferenceRuns(reports, trendRuns);
+  saveReferenceRuns(reports, decisiveRuns(trendRuns, baselines));
   const { style } = await buildPageAssets();
-  if (!isIndexForeign)
-    replaceFile(
-      index,
-      renderIndexPage(results, { style, unreadable, nights: trendRuns, baselines, isNewestDamaged }),
-    );
+  if (!isIndexForeign) replaceFile(index, renderIndexPage(history, { style, last, baselines }));
   printResult(flags.output, { ...trend, unreadable }, renderTrendText(trend, flags.all === true, notes));
   if (!flags.gate) return;
   if (trend.regressions.length > 0) process.exitCode = EXIT_CODES.fail;

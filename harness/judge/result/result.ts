@@ -37,7 +37,7 @@ export const RULES_VERSION = 2;
 
 const timestampSchema = z.iso.datetime().describe('UTC');
 const verdictSchema = z.enum(VERDICTS);
-const cleanlinessSchema = z.enum(['clean', 'dirty', 'unknown']);
+export const cleanlinessSchema = z.enum(['clean', 'dirty', 'unknown']);
 
 const evidenceSchema: z.ZodType<Evidence> = readonlyObject({
   witness: z.string(),

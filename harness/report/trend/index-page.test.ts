@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BAD_RUNS } from '../../../test/fixtures/runs/bad-runs.ts';
 import { goodRun } from '../../../test/fixtures/runs/good-run.ts';
+import { historyOf } from '../../../test/fixtures/runs/history-of.ts';
 import { reportOf } from '../../../test/fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../../judge/result/result.ts';
 import { renderIndexPage } from './index-page.ts';
@@ -29,7 +30,9 @@ function slower(result: RunResultFile): RunResultFile {
 
 const failed = BAD_RUNS.find(({ wrong }) => wrong === 'the API never came back')?.events();
 const nights = [night(1), night(2, failed), night(3)];
-const html = renderIndexPage(nights, { style: 'body {}', unreadable: ['20260204-020000-0004: <cut off>'] });
+const html = renderIndexPage(historyOf(nights, { unreadable: ['20260204-020000-0004: <cut off>'] }), {
+  style: 'body {}',
+});
 
 describe('the index of all runs', () => {
   test('links to the report of each run, newest first', () => {
@@ -51,9 +54,8 @@ describe('the index of all runs', () => {
   });
 
   test('is red if only the gate fails, and begins with the regression, its limit and its commit', () => {
-    const page = renderIndexPage([night(1), slower(night(2)), slower(night(3))], {
+    const page = renderIndexPage(historyOf([night(1), slower(night(2)), slower(night(3))]), {
       style: '',
-      unreadable: [],
     });
     expect(page).toMatch(
       /banner bad.*WORSE.*The API outage in power-off-vip-holder grew from 3\.4 s to 13 s\./,
@@ -65,7 +67,7 @@ describe('the index of all runs', () => {
   });
 
   test('is not green if the newest result is damaged', () => {
-    expect(renderIndexPage(nights, { style: '', unreadable: [], isNewestDamaged: true })).toMatch(
+    expect(renderIndexPage(historyOf(nights, { isNewestDamaged: true }), { style: '' })).toMatch(
       /banner unsure.*its result is damaged/,
     );
   });
@@ -76,9 +78,9 @@ describe('the index of all runs', () => {
       ...first,
       run: { ...first.run, id: `20260201-020000-${1000 + day}` },
     }));
-    expect(renderIndexPage(year, { style: '', unreadable: [] }).match(/<rect\s+class="passed/g)).toHaveLength(
-      1,
-    );
+    expect(
+      renderIndexPage(historyOf(year), { style: '', last: 365 }).match(/<rect\s+class="passed/g),
+    ).toHaveLength(1);
   });
 
   test('lists unreadable runs, escaped, and loads nothing from a network', () => {
@@ -87,8 +89,6 @@ describe('the index of all runs', () => {
   });
 
   test('is a valid page without any runs', () => {
-    expect(renderIndexPage([], { style: '', unreadable: [] })).toContain(
-      'There is no run with a result yet.',
-    );
+    expect(renderIndexPage(historyOf([]), { style: '' })).toContain('There is no run with a result yet.');
   });
 });

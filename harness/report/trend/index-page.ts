@@ -1,5 +1,4 @@
 // Renders index.html: the regressions, a grid of scenarios by runs, a chart of each outage, and a filterable list of all runs.
-import { countsTowardsVerdict, type RunResultFile } from '../../judge/result/result.ts';
 import { capitalize, formatIsoToMinute, pluralize } from '../../util/text.ts';
 import { blocksHtml } from '../reporters/html/blocks.ts';
 import { html, type Html, pageHtml } from '../reporters/html/markup.ts';
@@ -9,28 +8,25 @@ import { factsBlock, foldedSection, type ReportBlock, tableBlock } from '../repo
 import { summariseChangedFiles } from './file-changes.ts';
 import { verdictGridHtml } from './grid.ts';
 import { lineChartHtml } from './line-chart.ts';
-import { comparableRunKey, TREND_MEASURE_DESCRIPTIONS, type TrendRun, toTrendRun } from './measures.ts';
+import type { ListedRun, RunHistory } from './listed-run.ts';
+import { comparableRunKey, TREND_MEASURE_DESCRIPTIONS, type TrendRun } from './measures.ts';
 import { describeBeginning, describeRegression, measureWords } from './regression-words.ts';
 import { compareRunHistory, type TimeSeriesComparison } from './regressions.ts';
 import { MAIN_MEASURES, type Regression } from './summary.ts';
 import { trendHeadline, trendTable } from './text.ts';
-import { computeTrend, type Trend, type TrendOptions } from './trend.ts';
+import { computeTrend, DEFAULT_EARLIER_RUNS, type Trend, type TrendOptions } from './trend.ts';
 
 /** The chart of a regression begins this many runs before it, so that the step stays visible in a long history. */
 const RUNS_BEFORE_REGRESSION = 30;
-const MAX_EARLIER_RUNS_SHOWN = 30;
 /** From worst to best. */
 const STATUSES: readonly JobStatus[] = ['fail', 'worse', 'invalid', 'inconclusive', 'pass'];
 
 export interface IndexPageOptions {
   /** The CSS of the page. */
   readonly style: string;
-  /** Runs without a readable result, each with the reason. */
-  readonly unreadable: readonly string[];
-  /** The runs to compare. Pass them if they include reference runs whose results have been deleted. */
-  readonly nights?: readonly TrendRun[];
+  /** How many runs before the newest the grid and the charts show. */
+  readonly last?: number;
   readonly baselines?: TrendOptions['baselines'];
-  readonly isNewestDamaged?: boolean;
 }
 
 /** The runs of one topology, release and provider. */
@@ -38,35 +34,42 @@ interface History {
   readonly kind: string;
   /** Oldest first. */
   readonly runs: readonly TrendRun[];
+  /** The newest of `runs`. */
+  readonly shown: readonly TrendRun[];
   readonly trend: Trend;
   readonly times: readonly TimeSeriesComparison[];
   /** Returns the link to a run's report, or undefined if the run has been deleted. */
   readonly linkOf: (id: string) => string | undefined;
 }
 
-/** @param results the results of all runs, oldest first */
 export function renderIndexPage(
-  results: readonly RunResultFile[],
-  { style, unreadable, nights = results.map(toTrendRun), baselines, isNewestDamaged }: IndexPageOptions,
+  { listed, runs: nights, unreadable, isNewestDamaged }: RunHistory,
+  { style, last = DEFAULT_EARLIER_RUNS, baselines }: IndexPageOptions,
 ): string {
-  const newestFirst = results.toReversed();
-  const present = new Set(results.map(({ run }) => run.id));
+  const newestFirst = listed.toReversed();
+  const present = new Set(listed.map(({ id }) => id));
   const linkOf = (id: string): string | undefined => (present.has(id) ? `${id}/report.html` : undefined);
-  const histories = [...new Set(newestFirst.map(({ run }) => comparableRunKey(run)))].flatMap((kind) => {
+  const histories = [...new Set(newestFirst.map(({ kind }) => kind))].flatMap((kind) => {
     const runs = nights.filter((night) => comparableRunKey(night) === kind);
-    const trend = computeTrend(runs, { last: MAX_EARLIER_RUNS_SHOWN, newest: 1, baselines });
+    const trend = computeTrend(runs, { last, newest: 1, baselines });
     return trend
-      ? { kind, runs, trend, times: compareRunHistory(runs, baselines?.[kind]).times, linkOf }
+      ? {
+          kind,
+          runs,
+          shown: runs.slice(-last - 1),
+          trend,
+          times: compareRunHistory(runs, baselines?.[kind]).times,
+          linkOf,
+        }
       : [];
   });
-  const isDamaged = (one: History): boolean => isNewestDamaged === true && one === histories[0];
+  const isDamaged = (one: History): boolean => isNewestDamaged && one === histories[0];
   const rank = (one: History): number =>
     Math.min(
       STATUSES.indexOf(statusOf(one.trend)),
       isDamaged(one) ? STATUSES.indexOf('inconclusive') : Infinity,
     );
   const [worst, ...others] = histories.toSorted((one, other) => rank(one) - rank(other));
-  const worse = new Set(histories.flatMap(worseRunsOf));
   const body = html`<main>
     ${worst ? historyHtml(worst, isDamaged(worst)) : bannerHtml('inconclusive', 'There is no run with a result yet.', '')}
     <section class="folds">
@@ -77,19 +80,7 @@ export function renderIndexPage(
             ${historyHtml(one, isDamaged(one))}
           </details>`,
       )}
-      <details id="runs">
-        <summary><h2>All runs (${results.length})</h2></summary>
-        <form>
-          <p>
-            <input type="search" name="words" aria-label="search" placeholder="search" />
-            <select name="verdict" aria-label="verdict">
-              <option value="">all verdicts</option>
-              ${STATUSES.map((status) => html`<option>${status}</option>`)}
-            </select>
-          </p>
-        </form>
-        ${blocksHtml([runListTable(newestFirst, worse)])}
-      </details>
+      ${runListHtml(newestFirst, histories)}
       ${blocksHtml([
         foldedSection('What the measures mean', factsBlock(...Object.entries(TREND_MEASURE_DESCRIPTIONS))),
         foldedSection(
@@ -110,16 +101,14 @@ function statusOf({ regressions, fresh }: Trend): JobStatus {
   return regressions.length > 0 && verdict !== 'fail' ? 'worse' : verdict;
 }
 
-/** Returns the IDs of the runs that have a regression which still stands. */
-function worseRunsOf({ runs, trend }: History): string[] {
-  const ids = runs.map(({ id }) => id);
-  return trend.regressions.flatMap(({ began, run }) =>
-    ids.slice(ids.indexOf(began.run), ids.indexOf(run) + 1),
-  );
+/** Whether the run has a regression that still stands. */
+function isWorse({ id, kind }: ListedRun, histories: readonly History[]): boolean {
+  const { trend } = histories.find((one) => one.kind === kind) ?? {};
+  return trend?.regressions.some(({ began, run }) => began.run <= id && id <= run) === true;
 }
 
 function historyHtml(history: History, isNewestDamaged: boolean): Html {
-  const { kind, runs, trend, linkOf } = history;
+  const { kind, shown: runs, trend, linkOf } = history;
   const [first, last] = [runs[0], runs.at(-1)].map((run) => run?.startedAt.slice(0, 10) ?? '');
   const about = `${kind}: ${pluralize(runs.length, 'run')}, ${first === last ? 'on' : `from ${first ?? ''} to`} ${last ?? ''}. ${trend.startsAgain ?? ''}`;
   const latest = linkOf(runs.at(-1)?.id ?? '');
@@ -192,7 +181,7 @@ const NEXT_STEP_BY_KIND: Readonly<Record<Regression['kind'], string>> = {
 
 /** Draws the main measures of each scenario that ever had an outage, the longest that ended by itself first. A regression has its chart already. */
 function outageCharts(history: History): Html[] {
-  const { times, runs, trend } = history;
+  const { times, shown: runs, trend } = history;
   const drawn = trend.regressions.map((one) => seriesOfRegression(one, history));
   const measured = times.filter(
     ({ measure, points }) =>
@@ -236,23 +225,37 @@ form.addEventListener('input', filter);
 form.addEventListener('submit', (event) => event.preventDefault());
 addEventListener('pageshow', () => setTimeout(filter));`;
 
-function runListTable(results: readonly RunResultFile[], worse: ReadonlySet<string>): ReportBlock {
+function runListHtml(runs: readonly ListedRun[], histories: readonly History[]): Html {
+  return html`<details id="runs">
+    <summary><h2>All runs (${runs.length})</h2></summary>
+    <form>
+      <p>
+        <input type="search" name="words" aria-label="search" placeholder="search" />
+        <select name="verdict" aria-label="verdict">
+          <option value="">all verdicts</option>
+          ${STATUSES.map((status) => html`<option>${status}</option>`)}
+        </select>
+      </p>
+    </form>
+    ${blocksHtml([runListTable(runs, histories)])}
+  </details>`;
+}
+
+function runListTable(runs: readonly ListedRun[], histories: readonly History[]): ReportBlock {
   return tableBlock(
     ['run', 'started', 'verdict', 'restored', 'scenarios', 'not passed', 'environment'],
-    results.map((result) => {
-      const { run, verdict, cleanliness } = result;
-      const counting = result.scenarios.filter(countsTowardsVerdict);
-      const others = counting.filter((scenario) => scenario.verdict !== 'pass');
+    runs.map((run) => {
+      const { id, startedAt, verdict, cleanliness, scenarios, notPassed, kind } = run;
       return [
-        { text: run.id, href: `${run.id}/report.html` },
-        formatIsoToMinute(run.startedAt),
-        worse.has(run.id) && verdict !== 'fail'
+        { text: id, href: `${id}/report.html` },
+        formatIsoToMinute(startedAt),
+        verdict !== 'fail' && isWorse(run, histories)
           ? { text: 'worse', badge: 'fail' }
           : { text: verdict, badge: verdict },
         { clean: 'yes', dirty: 'no', unknown: 'unknown' }[cleanliness],
-        `${counting.length - others.length} of ${counting.length} passed`,
-        others.map((scenario) => `${scenario.name}: ${scenario.verdict}`).join(', '),
-        comparableRunKey(run),
+        `${scenarios - notPassed.length} of ${scenarios} passed`,
+        notPassed.join(', '),
+        kind,
       ];
     }),
   );

@@ -16,6 +16,8 @@ import { beginningOf, type RegressionSummary, summariseComparison } from './summ
 /** The confidence level of the interval that is displayed. It has no effect on whether a value counts as a regression. */
 const DISPLAYED_CONFIDENCE_LEVEL = 0.95;
 
+export const DEFAULT_EARLIER_RUNS = 30;
+
 /** Whether the latest value is a regression, as decided in regressions.ts. */
 export type TrendState = 'worse' | 'steady' | 'not enough data';
 
@@ -118,11 +120,17 @@ function withFindings(summary: RegressionSummary, runs: readonly TrendRun[]): Re
   const latest = runs.at(-1);
   if (!latest?.findings) return summary;
   const found = latest.findings.map((text) => {
-    const lastGood = runs.findLastIndex(({ findings }) => !findings?.includes(text));
-    const began = beginningOf(runs[lastGood + 1] ?? latest, runs[lastGood]);
+    const [first = latest, before] = onsetOfFinding(runs, text);
+    const began = beginningOf(first, before);
     return { kind: 'finding', run: latest.id, referenceRun: undefined, began, text } as const;
   });
   return { ...summary, regressions: [...summary.regressions, ...found] };
+}
+
+/** Returns the run since which the finding stands, and the run before it. */
+export function onsetOfFinding(runs: readonly TrendRun[], text: string): (TrendRun | undefined)[] {
+  const lastGood = runs.findLastIndex(({ findings }) => !findings?.includes(text));
+  return [runs[lastGood + 1], runs[lastGood]];
 }
 
 function measureValuesInRun(night: TrendRun, scenario: string, measure: TrendMeasure): number[] {

@@ -9,6 +9,7 @@ import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import { buildPageAssets } from '../../../harness/report/page-assets.ts';
 import { renderIndexPage } from '../../../harness/report/trend/index-page.ts';
 import { goodRun } from '../../fixtures/runs/good-run.ts';
+import { historyOf } from '../../fixtures/runs/history-of.ts';
 import { reportOf } from '../../fixtures/runs/record-of.ts';
 import { test } from './pages.ts';
 
@@ -33,7 +34,7 @@ async function openTrend(browser: Browser): Promise<Page> {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-trend-'));
   const runs = [night(1, 'east'), night(2, 'east', 10_000), night(3, 'west')];
   const { style } = await buildPageAssets();
-  writeFileSync(join(folder, 'index.html'), renderIndexPage(runs, { style, unreadable: [] }));
+  writeFileSync(join(folder, 'index.html'), renderIndexPage(historyOf(runs), { style }));
   for (const { run } of runs) {
     mkdirSync(join(folder, run.id));
     writeFileSync(join(folder, run.id, 'report.html'), `<h1>${run.id}</h1>`);

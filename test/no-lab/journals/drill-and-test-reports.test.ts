@@ -5,6 +5,7 @@ import { renderReportMarkdown } from '../../../harness/report/reporters/markdown
 import { renderTerminal } from '../../../harness/report/reporters/terminal.ts';
 import type { RunReport } from '../../../harness/report/report.ts';
 import { renderIndexPage } from '../../../harness/report/trend/index-page.ts';
+import { historyOf } from '../../fixtures/runs/history-of.ts';
 import { DRILLS } from '../../night/drills/catalogue.ts';
 import { chatOf, overviewOf, rowsOf } from '../../support/overview.ts';
 import { journalRecord, reportOfRecord } from './stored.ts';
@@ -42,9 +43,7 @@ test('the trend draws the time to recover and the data loss', () => {
     ...result,
     run: { ...result.run, id: result.run.id + night },
   }));
-  const [, charts] = renderIndexPage(nights, { style: '', unreadable: [] }).split(
-    /class="(?:multiples|folds)"/,
-  );
+  const [, charts] = renderIndexPage(historyOf(nights), { style: '' }).split(/class="(?:multiples|folds)"/);
   expect(charts).toContain('time to recover');
   expect(charts).toContain('data loss');
 });
