@@ -175,9 +175,16 @@ runs:
       with:
         path: ${{ runner.temp }}/holdfast-downloads
         key: ${{ steps.pack-downloads.outputs.downloads-key }}
-    - if: ${{ !cancelled() && inputs.gate == 'true' && inputs.watch == '' && inputs.lint == '' }}
+    - if: ${{ !cancelled() && inputs.watch == '' && inputs.lint == '' }}
       shell: bash
-      run: node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --gate
+      env:
+        GATE: ${{ inputs.gate }}
+      run: |
+        trend=0
+        node "$GITHUB_ACTION_PATH/bin/holdfast.mjs" trend --reports holdfast-reports --gate || trend=$?
+        # The trend has stored what it needs of older runs.
+        [ $trend -gt 2 ] || printf '%s\n' holdfast-reports/[0-9]*-*-* | head -n -31 | xargs -r rm -rf
+        [ "$GATE" != true ] || exit $trend
     - if: ${{ always() && steps.pack.outputs.key }}
       uses: actions/cache/save@v4
       with:

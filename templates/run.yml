@@ -71,7 +71,11 @@ spec:
     - |
       verdict=0
       npx --yes --package "$[[ inputs.package ]]" holdfast run "$@" || verdict=$?
-      [ "$[[ inputs.gate ]]" = false ] || npx --yes --package "$[[ inputs.package ]]" holdfast trend --gate || verdict=1
+      trend=0
+      npx --yes --package "$[[ inputs.package ]]" holdfast trend --gate || trend=$?
+      # The trend has stored what it needs of older runs.
+      [ $trend -gt 2 ] || printf '%s\n' holdfast-reports/[0-9]*-*-* | head -n -31 | xargs -r rm -rf
+      [ "$[[ inputs.gate ]]" = false ] || [ $trend = 0 ] || verdict=1
       exit $verdict
   after_script:
     # Earlier runs need only their results, for the trend.

@@ -156,12 +156,16 @@ test('the downloads are cached again only when a large file has changed', async 
   expect(await savedKey('image', 2e6, first)).toSatisfy((key) => key !== undefined && key !== first);
 });
 
-test('later runs keep the results of earlier ones', async () => {
+test('later runs keep the last 31 results, and the first run as a reference', async () => {
   const cwd = join(folder, 'later');
+  const ids = Array.from({ length: 35 }, (_, night) => `20200101-020000-${1000 + night}`);
+  for (const id of ids) finishRun(cwd, id);
   finishRun(cwd, OLDER);
   const kubernetes = DEFAULT_PROFILE.kubernetesVersion;
   await runSteps(cwd, { kubernetes, arguments: '--dry-run' });
   expectPruned(cwd);
+  expect(ids.filter((id) => existsSync(join(cwd, 'holdfast-reports', id)))).toEqual(ids.slice(-29));
+  expect(readFileSync(join(cwd, 'holdfast-reports/reference-runs.json'), 'utf8')).toContain(ids[0]);
 });
 
 test('inputs are not run as commands', () => {
