@@ -1,6 +1,6 @@
 // Reads the user's commands, such as those of the key `provision`. It runs none of them.
-import { createHash } from 'node:crypto';
-import { lstatSync, readFileSync, readlinkSync } from 'node:fs';
+import { createHash, type Hash } from 'node:crypto';
+import { closeSync, lstatSync, openSync, readlinkSync, readSync } from 'node:fs';
 import type { ProvisionCommand, ProvisionPlan } from '../../domain/topology/provision.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
@@ -38,6 +38,7 @@ export function digestOfFiles(
 ): string {
   const hash = createHash('sha256').update(text);
   const secretNames = new Set(secret.map(({ name }) => name));
+  const piece = Buffer.allocUnsafe(2 ** 20);
   let bytes = 0;
   for (const { path, name } of files) {
     const status = lstatSync(path);
@@ -47,10 +48,21 @@ export function digestOfFiles(
         `found more than ${MAX_COPY_MIB} MiB beside this file; list what the commands do not need in .gitignore`,
       );
     hash.update(`\0${name} ${status.mode & 0o100}\0`);
-    if (!secretNames.has(name))
-      hash.update(status.isSymbolicLink() ? readlinkSync(path) : readFileSync(path));
+    if (secretNames.has(name)) continue;
+    if (status.isSymbolicLink()) hash.update(readlinkSync(path));
+    else hashFile(hash, path, piece);
   }
   return hash.digest('hex').slice(0, 16);
+}
+
+function hashFile(hash: Hash, path: string, piece: Buffer): void {
+  const file = openSync(path, 'r');
+  try {
+    for (let size = readSync(file, piece); size > 0; size = readSync(file, piece))
+      hash.update(piece.subarray(0, size));
+  } finally {
+    closeSync(file);
+  }
 }
 
 /** Adds a UsageError to the problems, in place of a result. */
