@@ -24,6 +24,17 @@ import { clusterCreationSteps } from './steps/order.ts';
 /** This timeout is much longer than a boot from saved disks takes. After it, the cluster is created from scratch instead. */
 const RESTORE_TIMEOUT_MS = 180_000;
 
+/** A kubelet that starts before its runtime exits, and systemd would start it again only after ten seconds. */
+const START_WAITING_KUBELET_SCRIPT = `timeout 10 systemctl is-system-running --wait; sleep 0.2
+[ "$(systemctl show -p SubState kubelet)" != SubState=auto-restart ] || systemctl restart kubelet`;
+
+/**
+ * All hosts boot at the same time, so the kubelets start before the API. Since v1.18 they then back off before they list their pods again
+ * (kubernetes/kubernetes#87795), for half a minute on a busy machine. Older kubelets report their static pods a minute late. A kubelet that
+ * the boot has not started stays off.
+ */
+const RESTART_KUBELET_SCRIPT = '! systemctl is-active --quiet kubelet || systemctl restart kubelet';
+
 /**
  * Waits for the steady state of a cluster whose hosts have booted from saved disks.
  * @throws StepError, whose cause is a WaitTimeoutError if the cluster does not come back
@@ -40,6 +51,7 @@ export async function restoreCluster(
       const limit = { timeoutMs: RESTORE_TIMEOUT_MS, intervalMs: 500, signal };
       const place = { lab, topology: requireDescribedTopology(lab.descriptor.topology), signal };
       await importImageOnMasters(place, options.endpointImage);
+      await runOnNodes(place, START_WAITING_KUBELET_SCRIPT);
       if (hasLoopbackEndpoint(place.topology)) await startObserverBalancer(place);
       const cluster = await Cluster.attach(lab);
       try {
@@ -49,7 +61,7 @@ export async function restoreCluster(
           await cluster.endLeadership();
           return { done: undefined };
         });
-        await restartKubelets(place);
+        await runOnNodes(place, RESTART_KUBELET_SCRIPT);
         await waitFor('steady state', limit, createSteadyStatePoller(cluster));
       } finally {
         cluster.close();
@@ -59,15 +71,9 @@ export async function restoreCluster(
   return runSteps([steady], lab, options);
 }
 
-/**
- * All hosts boot at the same time, so the kubelets start before the API. Since v1.18 they then back off before they list their pods again
- * (kubernetes/kubernetes#87795), for half a minute on a busy machine. Older kubelets report their static pods a minute late. A kubelet that
- * the boot has not started stays off.
- */
-async function restartKubelets(place: LabStepContext): Promise<void> {
-  const argv = ['sh', '-c', '! systemctl is-active --quiet kubelet || systemctl restart kubelet'];
+async function runOnNodes(place: LabStepContext, script: string): Promise<void> {
   await runOnEachHost(place, kubernetesNodeHosts(place.topology), (host) =>
-    host.run(argv, { timeoutMs: RESTORE_TIMEOUT_MS, signal: place.signal }),
+    host.run(['sh', '-c', script], { timeoutMs: RESTORE_TIMEOUT_MS, signal: place.signal }),
   );
 }
 
