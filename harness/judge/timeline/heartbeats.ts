@@ -12,8 +12,8 @@ import { eventsOfType, injectedFaults, probeSeriesOf } from './scenario-view.ts'
 import { clipSpans, type Span, totalSpanMs } from './span.ts';
 import { sortedByTime } from './streaks.ts';
 
-/** The start of a process is known only this well. */
-const RESTART_SLACK_MS = 1_500;
+/** The clocks of a change on a host and of a request agree this well, and a request that hangs began before its cause. */
+export const CHANGE_SLACK_MS = 1_500;
 
 /**
  * Returns the nodes that are no fault's target and can reach every working control-plane node. Empty if the control-plane nodes cannot
@@ -59,7 +59,7 @@ export function unaffectedNodes(record: ScenarioRecord): readonly string[] {
 export function isSilenceOfRestart(record: ScenarioRecord, node: string, { fromMs, toMs }: Span): boolean {
   const graceMs = nodeGraceMs(record.run.topology);
   return restartsOfOwnServers(record, node).some(
-    (atMs) => fromMs <= atMs && atMs <= toMs + RESTART_SLACK_MS && toMs <= atMs + graceMs,
+    (atMs) => fromMs <= atMs && atMs <= toMs + CHANGE_SLACK_MS && toMs <= atMs + graceMs,
   );
 }
 

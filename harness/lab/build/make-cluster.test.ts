@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { fakeLab } from '../../../test/support/hosts/fake-lab.ts';
 import { loadTopology } from '../../config/read-topology.ts';
-import type { Provider } from '../../hosts/provider.ts';
+import type { Provider, Testbed } from '../../hosts/provider.ts';
 import { silentProgress } from '../../util/progress.ts';
 import type { StepDuration } from '../../util/steps.ts';
 import { restoreOrCreateCluster, type NewCluster } from './make-cluster.ts';
@@ -23,7 +23,7 @@ interface Attempt {
 }
 
 /** The hosts are fake, so a cluster on saved disks never becomes steady. */
-function attempt(hasDisks: boolean, create: () => Promise<readonly StepDuration[]>): Attempt {
+function attempt(hasDisks: boolean, build: () => Promise<readonly StepDuration[]>): Attempt {
   const [labs, saved]: [(string | undefined)[], string[]] = [[], []];
   const provider: Provider = {
     name: 'fake',
@@ -46,6 +46,7 @@ function attempt(hasDisks: boolean, create: () => Promise<readonly StepDuration[
   const { signal } = new AbortController();
   const options = { provider, topology, runId: 'lab', progress: silentProgress, signal, logFolder };
   const dependsOn = (): Promise<string> => Promise.resolve('1');
+  const create = async (lab: Testbed): Promise<NewCluster> => ({ lab, steps: await build() });
   return { made: restoreOrCreateCluster({ options, name: 'test', dependsOn, create }), labs, saved };
 }
 

@@ -74,13 +74,13 @@ export async function makeCluster(
         ? `${content} ${createHash('sha256').update(endpointImage).digest('hex')}`
         : content;
     },
-    create: (lab) => createCluster(lab, profile, options),
+    create: async (lab) => ({ lab, steps: await createCluster(lab, profile, options) }),
   });
 }
 
 /** Returns the names of the saved disks. */
 export type SaveDisks = (lab: Testbed) => Promise<readonly string[]>;
-type BuildOnHosts = (lab: Testbed) => Promise<readonly StepDuration[]>;
+type BuildOnHosts = (lab: Testbed) => Promise<NewCluster>;
 
 export interface CachedClusterOptions {
   readonly options: NewClusterOptions & Pick<ProvisionOptions, 'needs'>;
@@ -91,13 +91,17 @@ export interface CachedClusterOptions {
   readonly create: BuildOnHosts;
   /** For a cluster that needs more than its disks. */
   readonly restore?: BuildOnHosts;
-  readonly save?: (saveDisks: SaveDisks, lab: Testbed) => Promise<unknown>;
+  /** Returns what it has found out about the lab. */
+  readonly save?: (saveDisks: SaveDisks, lab: Testbed) => Promise<LabFacts | undefined>;
 }
 
 /** Boots the hosts from the saved disks of an identical cluster. If there are no such disks, it creates the cluster and saves its disks. */
 export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Promise<NewCluster> {
-  const { name, dependsOn, create, options, save = (saveDisks, lab) => saveDisks(lab) } = cluster;
-  const { restore = (lab) => restoreCluster(lab, options) } = cluster;
+  const { name, dependsOn, create, options } = cluster;
+  const { save = (saveDisks, lab) => saveDisks(lab).then(() => undefined) } = cluster;
+  const {
+    restore = async (lab): Promise<NewCluster> => ({ lab, steps: await restoreCluster(lab, options) }),
+  } = cluster;
   const { provider, topology, progress, signal, sequential = false, fresh = sequential } = options;
   // holdfast lays the files of the key `files` over hosts that run already, so their cluster need not survive a boot.
   const isSaved = provider.save && !fresh && (topology.provision ?? !topology.userFiles);
@@ -107,9 +111,9 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
     createOnNewHosts({ ...options, savedAs }, async (lab) => {
       isNew = lab.restoredFrom === undefined;
       if (isNew) return create(lab);
-      const steps = await restore(lab);
+      const restored = await restore(lab);
       await writeCreationMarker(lab, name);
-      return steps;
+      return restored;
     });
   const made = await make(disks).catch(async (thrown: unknown) => {
     if (disks === undefined || isNew || signal.aborted) throw thrown;
@@ -119,10 +123,10 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
   });
   if (disks === undefined || made.lab.restoredFrom) return made;
   const saveDisks: SaveDisks = async (lab) => (await provider.save?.(lab, disks, signal)) ?? [];
-  await trackTask(progress, 'disks saved for the next cluster', () => save(saveDisks, made.lab)).catch(() =>
-    signal.throwIfAborted(),
-  );
-  return made;
+  const saved = trackTask(progress, 'disks saved for the next cluster', () => save(saveDisks, made.lab));
+  const facts = await saved.catch(() => undefined);
+  signal.throwIfAborted();
+  return { ...made, facts };
 }
 
 /** The same files build the same lab in any folder, such as the checkout of a base. */
@@ -162,9 +166,9 @@ async function createOnNewHosts(
   const lab = await provider.provision(options);
   const hostsMs = performance.now() - startedAt;
   try {
-    const steps = await create(lab);
+    const made = await create(lab);
     await syncDisks(lab, signal);
-    return { lab, steps: [{ name: 'hosts booted', ms: hostsMs }, ...steps] };
+    return { ...made, steps: [{ name: 'hosts booted', ms: hostsMs }, ...made.steps] };
   } catch (thrown) {
     const logFolder = join(options.logFolder, lab.restoredFrom ? 'saved-disks' : '');
     // The lab must go even if the disk has no room for its logs.

@@ -39,7 +39,7 @@ import { type ImageArchives, stageImages } from './own-images.ts';
 import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
 import { unreadyError } from './readiness.ts';
-import { BootError, requireSteady, restoreLab, type SavedLabOptions, saveLab } from './saved-lab.ts';
+import { BootError, restoreLab, type SavedLabOptions, saveLab } from './saved-lab.ts';
 import { createSuppliedCluster, handOver, noClusterError, whyNoSuppliedCluster } from './supplied.ts';
 import { readUntested } from './untested.ts';
 
@@ -250,9 +250,8 @@ export async function makeProvisionedCluster(
   keepPassedSecret(plan, options.topology.hosts);
   const { runId, userPods, progress, signal } = options;
   const passed = digestsOfPassed(plan);
-  let described: Omit<NewCluster, 'steps'> | undefined;
   let failedBoot: BootError | undefined;
-  const { lab, steps } = await restoreOrCreateCluster({
+  const made = await restoreOrCreateCluster({
     options,
     name: options.name,
     dependsOn: async () =>
@@ -264,31 +263,23 @@ export async function makeProvisionedCluster(
       ]),
     async create(hosts) {
       const built = await buildOn(hosts, plan, options);
-      described = built;
       // A base that does not come back is not the fault of the commit.
       if (failedBoot && !options.base) await recordRemarks(hosts, [failedBoot.remark]);
-      return built.steps;
+      return built;
     },
-    async restore(hosts) {
-      const restored = await restoreLab(hosts, plan, options).catch((thrown: unknown) => {
+    restore: (hosts) =>
+      restoreLab(hosts, plan, options).catch((thrown: unknown) => {
         if (thrown instanceof BootError) failedBoot = thrown;
         throw thrown;
-      });
-      described = restored;
-      return restored.steps;
-    },
-    async save(saveDisks, hosts) {
-      const { lab: built = hosts } = described ?? {};
-      const inspection = await trackTask(progress, 'your files checked', async () => {
-        await requireSteady(built, signal);
-        return options.inspect(built, signal);
-      });
-      described = { lab: built, facts: inspection.facts };
-      await saveLab(built, inspection, options, saveDisks);
+      }),
+    async save(saveDisks, lab) {
+      const inspection = await trackTask(progress, 'your files checked', () => options.inspect(lab, signal));
+      await saveLab(lab, inspection, options, saveDisks);
+      return inspection.facts;
     },
   });
   await recordPassed(runId, passed);
-  return { lab, ...described, steps };
+  return made;
 }
 
 async function buildOn(

@@ -1,9 +1,7 @@
 // Saves a lab that the user's commands have built, and brings it back. The disks also hold the lab's description and findings.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Cluster } from '../../cluster/cluster.ts';
 import { readRunningSettings } from '../../cluster/state/stamp.ts';
-import { createSteadyStatePoller } from '../../cluster/state/steady.ts';
 import type { LabFacts } from '../../cluster/survey/known-cluster.ts';
 import type { BuildRemark } from '../../domain/build-remarks.ts';
 import type { ProvisionPlan } from '../../domain/topology/provision.ts';
@@ -16,7 +14,7 @@ import { createSecretMasker } from '../../util/secrets.ts';
 import { StepError, type StepDuration } from '../../util/steps.ts';
 import { pluralize, truncateMiddle } from '../../util/text.ts';
 import { scaleTimeout } from '../../util/timeout-scale.ts';
-import { sleepFor, waitFor } from '../../util/wait.ts';
+import { sleepFor } from '../../util/wait.ts';
 import { restoreCluster } from '../build/create.ts';
 import type { NewCluster, NewClusterOptions, SaveDisks } from '../build/make-cluster.ts';
 import { readRemarks, recordRemarks } from '../build/user-files/remarks.ts';
@@ -35,8 +33,6 @@ import { type LeftFiles, loadLeftFiles, storeLeftFiles } from './read-back.ts';
 const NOTES_PATH = '/etc/holdfast/saved-lab.json';
 /** In the folder of the hosts' logs. It lists the images that a CI job may cache. */
 const CACHEABLE_DISKS_FILE = 'saved-disks.txt';
-/** A cluster that is not steady soon after its build would be blamed for that after a boot. */
-const STEADY_TIMEOUT_MS = 30_000;
 /** A pod network may add its rules and routes a little after its pods are ready. */
 const SETTINGS_TIMEOUT_MS = 10_000;
 const MAX_QUOTED_LENGTH = 200;
@@ -49,6 +45,7 @@ export interface Inspection {
 }
 
 export interface SavedLabOptions extends NewClusterOptions {
+  /** @throws WaitTimeoutError for a lab that does not get steady, which must not be saved, because a boot would be blamed for that */
   readonly inspect: (lab: Testbed, signal: AbortSignal) => Promise<Inspection>;
 }
 
@@ -80,12 +77,6 @@ export class BootError extends HoldfastError {
 function keeperOfNotes({ hosts: [first] }: Testbed): Host {
   if (!first) throw new Error('the lab has no host');
   return first;
-}
-
-export async function requireSteady(lab: Testbed, signal: AbortSignal): Promise<void> {
-  const cluster = await Cluster.attach(lab);
-  const limit = { timeoutMs: STEADY_TIMEOUT_MS, signal };
-  await waitFor('steady state', limit, createSteadyStatePoller(cluster)).finally(() => cluster.close());
 }
 
 export async function saveLab(

@@ -43,9 +43,6 @@ async function awaitSteadyState(testbed: Testbed, signal: AbortSignal): Promise<
       polls += 1;
       return poll();
     });
-  }).catch((thrown: unknown) => {
-    if (!(thrown instanceof WaitTimeoutError)) throw thrown;
-    polls = Infinity;
   });
   return polls === 1;
 }
@@ -57,8 +54,19 @@ export async function lintUserLab(
   { surveyOf, signal }: { readonly surveyOf: typeof surveyHost; readonly signal: AbortSignal },
 ): Promise<LintedLab> {
   // Programs that are still starting would look like defects. If the lab never gets steady, the findings help to explain why.
-  const wasSteady = await awaitSteadyState(testbed, signal);
-  const snapshot = await snapshotOfTestbed(testbed, Infinity, wasSteady ? surveyOf : undefined);
+  const wasSteady = await awaitSteadyState(testbed, signal).catch((thrown: unknown) => {
+    if (thrown instanceof WaitTimeoutError) return false;
+    throw thrown;
+  });
+  return applyRulesToLab(testbed, userFiles, wasSteady ? surveyOf : undefined);
+}
+
+async function applyRulesToLab(
+  testbed: Testbed,
+  userFiles: UserFiles,
+  surveyOf: typeof surveyHost | undefined,
+): Promise<LintedLab> {
+  const snapshot = await snapshotOfTestbed(testbed, Infinity, surveyOf);
   const files = readableUserFiles(userFiles);
   const applied = applyRules(snapshot);
   const inFiles = applyRules({
@@ -86,14 +94,16 @@ export async function lintUserLab(
 
 /** Surveys and searches a lab that the user's commands have just built. */
 export async function inspectBuiltLab(lab: Testbed, signal: AbortSignal): Promise<Inspection> {
+  await awaitSteadyState(lab, signal);
   const surveyOf = createCachedHostSurveyor();
   const topology = { ...lab.descriptor.topology, cluster: await surveyCluster(lab, surveyOf) };
   if (!topology.userFiles) throw new Error('the topology has no key provision');
   const surveyed = { ...lab, descriptor: { ...lab.descriptor, topology } };
-  const { described, linted, isComplete, flaws } = await lintUserLab(surveyed, topology.userFiles, {
+  const { described, linted, isComplete, flaws } = await applyRulesToLab(
+    surveyed,
+    topology.userFiles,
     surveyOf,
-    signal,
-  });
+  );
   return {
     flaws,
     facts: isComplete ? { cluster: withDefectsOf(topology.cluster, described), linted } : undefined,

@@ -6,9 +6,7 @@ import { drillCommandsOf } from '../../timeline/drill-view.ts';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../../timeline/outages.ts';
 import { eventsOfType, injectedFaults, probeSeriesOf, recordEndMs } from '../../timeline/scenario-view.ts';
 import { type Span, spanLengthMs } from '../../timeline/span.ts';
-
-/** The clocks of a change and of a request agree this well, and a request that hangs began before its cause. */
-export const CHANGE_SLACK_MS = 1_500;
+import { CHANGE_SLACK_MS } from '../../timeline/heartbeats.ts';
 
 /** Returns undefined unless the scenario applies something. */
 export function appliedOf(record: ScenarioRecord): Applied | undefined {

@@ -6,7 +6,8 @@ import { describeFailedCommand } from '../../timeline/drill-view.ts';
 import { probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { type Span, spanLengthMs } from '../../timeline/span.ts';
 import { vipHeldOnce } from '../checks/vip-held-once.ts';
-import { appliedOf, CHANGE_SLACK_MS, lastBefore, longestApiOutageOf, stepAt } from './applied.ts';
+import { CHANGE_SLACK_MS } from '../../timeline/heartbeats.ts';
+import { appliedOf, lastBefore, longestApiOutageOf, stepAt } from './applied.ts';
 import type { Mistake } from './mistakes.ts';
 import { hostsOf } from './whole.ts';
 

@@ -109,7 +109,7 @@ export async function makeV145Cluster(
       );
       const created = await installV145OnHosts({ lab, plan, bundle, progress, signal });
       ({ repairs } = created);
-      return created.steps;
+      return { lab, steps: created.steps };
     },
   });
   return { ...made, repairs };
