@@ -6,6 +6,7 @@ import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, CommandError, type CommandFailure } from '../util/errors.ts';
 import { TimeoutAbortReason, raceWithAbortSignal, withTimeoutSignal } from '../util/wait.ts';
+import { stretchOnBusyMachine } from './busy-machine.ts';
 import type { Host, HostStream, RunOptions, RunResult, StreamOptions, UploadOptions } from './host.ts';
 import { readLines } from './lines.ts';
 import type { CommandSession, SessionRequest } from './session.ts';
@@ -99,9 +100,8 @@ export abstract class SessionHost implements Host {
   }
 
   async #runForBytes(argv: readonly string[], options: RunOptions): Promise<BinaryRunResult> {
-    return withTimeoutSignal(options.timeoutMs ?? DEFAULT_TIMEOUT_MS, options.signal, (signal) =>
-      this.#runUntil(signal, argv, options),
-    );
+    const timeoutMs = stretchOnBusyMachine(options.timeoutMs ?? DEFAULT_TIMEOUT_MS);
+    return withTimeoutSignal(timeoutMs, options.signal, (signal) => this.#runUntil(signal, argv, options));
   }
 
   async #runUntil(

@@ -25,3 +25,11 @@ test('the output of a command that was cut off is shown without its passwords', 
     'cp-2: connection lost after 9 ms: sh -s\nauth_type PASS\nauth_pass ***',
   );
 });
+
+test('an error shows only the beginning and the end of a script', () => {
+  const commandLine = `ssh cp-2 sh -c 'set -e\n${'  ip link show\n'.repeat(100)}' sh eth0`;
+  const failure = { host: 'cp-2', commandLine, exitCode: 1, stdout: '', stderr: 'no device', durationMs: 9 };
+  expect(new CommandError(failure).message).toMatch(
+    /^cp-2: exit code 1 after 9 ms: ssh cp-2 sh -c 'set -e; ip link.{100,190}' sh eth0\nno device$/,
+  );
+});

@@ -1,6 +1,6 @@
 // Errors with an exit code and an optional hint for the user.
 import { createSecretMasker } from './secrets.ts';
-import { formatVerdictTime } from './text.ts';
+import { formatVerdictTime, truncateMiddle } from './text.ts';
 
 /** The exit codes of the CLI (docs/cli.md). After a signal, the code is 128 plus the number of the signal. */
 export const EXIT_CODES = {
@@ -83,6 +83,8 @@ export class InterruptedError extends HoldfastError {
   }
 }
 
+const MAX_SCRIPT_LENGTH = 200;
+
 export interface CommandFailure {
   readonly host: string;
   /** The command line, quoted for a shell. */
@@ -109,10 +111,16 @@ export class CommandError extends HoldfastError {
 function describeCommandFailure(failure: CommandFailure): string {
   const outcome = failure.reason ?? `exit code ${failure.exitCode ?? 'unknown'}`;
   const output = [failure.stderr, failure.stdout].map(tailOfOutput).filter(Boolean).join('\n');
-  const head = `${failure.host}: ${outcome} after ${formatVerdictTime(failure.durationMs)}: ${failure.commandLine}`;
+  const head = `${failure.host}: ${outcome} after ${formatVerdictTime(failure.durationMs)}: ${briefCommandLine(failure.commandLine)}`;
   // Mask secrets in the output, because an interrupted command may just have printed a file such as keepalived.conf, which contains a
   // password.
   return output === '' ? head : `${head}\n${createSecretMasker()(output)}`;
+}
+
+/** A script would push the reason off the screen. A secret that is cut in two would not be masked later. */
+function briefCommandLine(line: string): string {
+  if (!line.includes('\n')) return line;
+  return truncateMiddle(createSecretMasker()(line).replaceAll(/\s*\n\s*/g, '; '), MAX_SCRIPT_LENGTH);
 }
 
 function tailOfOutput(text: string): string {
