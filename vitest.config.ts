@@ -101,7 +101,7 @@ export default defineConfig({
     tags: [
       {
         name: 'night',
-        description: 'Too slow for npm test. The parts slow-tests and day run it every night.',
+        description: 'Too slow for npm test. The parts slow-tests and day of test/night run it.',
       },
     ],
     projects: [

@@ -1,10 +1,10 @@
-# The tests of one night, or all of them before a release. See test/night/README.md.
+# The tests of the night, or all of them before a release. See test/night/README.md.
 name: night
 on:
   schedule: [{ cron: '17 1 * * *' }]
   workflow_dispatch:
     inputs:
-      all: { type: boolean, default: false, description: Run every part instead of one night }
+      all: { type: boolean, default: false, description: Run every part instead of the night }
   workflow_call:
     inputs:
       all: { type: boolean, default: false }
@@ -100,22 +100,13 @@ jobs:
         uses: actions/upload-artifact@v4
         with: { name: rocky, path: reports }
 
-  # One seed for all shards, also if they start after midnight or are run again on another day.
-  seed:
-    runs-on: ubuntu-24.04
-    outputs: { seed: '${{ steps.date.outputs.seed }}' }
-    steps:
-      - id: date
-        run: echo "seed=$(( $(date +%s) / 86400 ))" >> "$GITHUB_OUTPUT"
-
   night:
-    needs: seed
     runs-on: ubuntu-24.04
     timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:
-        shard: ${{ fromJSON(inputs.all && '[1, 2, 3, 4, 5, 6, 7, 8]' || '[1, 2]') }}
+        shard: ${{ fromJSON(inputs.all && '[1, 2, 3, 4, 5, 6, 7, 8]' || '[1]') }}
     env:
       KUBE_VIP_IMAGE: ghcr.io/kube-vip/kube-vip:v1.2.3
       K0S_VERSION: v1.34.3+k0s.0
@@ -141,7 +132,7 @@ jobs:
       # The Vagrant parts build their box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
       - run: >-
           sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}
-          --seed ${{ needs.seed.outputs.seed }} --shard ${{ matrix.shard }}/${{ strategy.job-total }}
+          --shard ${{ matrix.shard }}/${{ strategy.job-total }}
           --may-skip vagrant --may-skip vagrant-verdict
       # Also after a pass, which keeps the drawn scenarios that showed a defect of the model.
       - if: ${{ !cancelled() }}

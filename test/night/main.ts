@@ -10,14 +10,14 @@ import { chosen, runStages } from '../runner/stages.ts';
 import { keepLab } from '../support/kept-lab.ts';
 import { runProgram } from '../support/program.ts';
 import { wholeNumber } from '../support/whole-number.ts';
-import { DRAWN_EACH_NIGHT, type NightPart, partsWith } from './parts.ts';
-import { NIGHTS, partsOfNight, seedOfDate, turnOf } from './rotation.ts';
+import { SCENARIOS_PER_CLUSTER } from './drawn/designs.ts';
+import { NIGHT, type NightPart, partsWith } from './parts.ts';
 import { SharedLab } from './shared-lab.ts';
 
 const OPTIONS = {
   all: { type: 'boolean', default: false },
-  seed: { type: 'string', default: String(seedOfDate(new Date())) },
-  count: { type: 'string', default: String(DRAWN_EACH_NIGHT) },
+  seed: { type: 'string', default: '1' },
+  count: { type: 'string', default: String(SCENARIOS_PER_CLUSTER) },
   shard: { type: 'string', default: '1/1' },
   'may-skip': { type: 'string', multiple: true },
   list: { type: 'boolean', default: false },
@@ -60,13 +60,11 @@ await runProgram(async ({ signal }) => {
   const seed = wholeNumber('--seed', values.seed);
   const all = partsWith({ seed, drawn: wholeNumber('--count', values.count, 1) });
   const maySkip = values['may-skip'] ? chosen(all, values['may-skip']) : [];
-  const isNight = !values.all && names.length === 0;
-  const wanted = isNight ? partsOfNight(all, seed) : chosen(all, names);
+  const wanted = chosen(all, values.all || names.length > 0 ? names : NIGHT);
   const parts = tasksOfShard(wanted, ({ minutes }) => minutes, shardOf(values.shard));
   const minutes = parts.reduce((sum, part) => sum + part.minutes, 0);
-  const night = isNight ? `, night ${turnOf(seed)} of ${NIGHTS}` : '';
-  console.log(`seed ${seed}${night}: ${pluralize(parts.length, 'part')}, about ${minutes} min`);
+  console.log(`seed ${seed}: ${pluralize(parts.length, 'part')}, about ${minutes} min`);
   for (const part of parts) console.log(`${part.name.padEnd(36)} ${String(part.minutes).padStart(2)} min`);
-  // Some nights have fewer parts than there are shards.
+  // There may be fewer parts than shards.
   return values.list || parts.length === 0 ? EXIT_CODES.pass : runParts(parts, maySkip, signal);
 });

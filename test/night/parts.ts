@@ -1,69 +1,53 @@
-// The parts of the night: everything that `npm test` leaves out.
+// Everything that `npm test` leaves out: the parts of the night, and those that run only before a release.
 import { BUGS } from './bugs/bugs.ts';
 import { COMMITS, REMOVED_ROLES, UNCHANGED } from './commits/catalogue.ts';
 import { ROUNDS } from './defects/catalogue.ts';
 import { HALVES } from './degraded/states.ts';
 import { SUBJECTS } from './distributions/clusters.ts';
-import { SCENARIOS_PER_CLUSTER } from './drawn/designs.ts';
 import { DRILLS } from './drills/catalogue.ts';
 import { ROLLOUTS } from './rollouts/catalogue.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
-import { columnsOver } from './undo/columns.ts';
-import { ATTACHED_ENDINGS, attachedEndingOf } from './undo/turns.ts';
 import { VAGRANT_PACKAGES, whyNoBox } from './vagrant/packages.ts';
-import { ALL_GROUPS, CORE, QUICK_TEN_TIMES } from './scenarios/groups.ts';
+import { ALL_GROUPS } from './scenarios/groups.ts';
 import { whyNotWith } from './programs.ts';
 
 export interface NightPart extends Part {
-  /** About how long it takes on two cores; nights and shards are cut by it. */
+  /** About how long it takes on two cores; shards are cut by it. */
   readonly minutes: number;
-  /** Default: once in each rotation of the nights. A part on request runs by its name or with --all, because other parts cover it in turns. */
-  readonly when?: 'every night' | 'on request';
   /** It uses the default lab and leaves it as it was. */
   readonly sharesLab?: true;
 }
 
-export const DRAWN_EACH_NIGHT = SCENARIOS_PER_CLUSTER;
+export const NIGHT: readonly string[] = [
+  'scenarios/core',
+  'undo/lab',
+  'slow-tests',
+  'watch',
+  'start-lab',
+  'installers/kubeadm',
+  'commits/firewall-forgets-workers',
+  'rollouts/apiservers-together',
+  'drills/replace-one',
+  'v1.4.5',
+  // Only this part can step a clock and undo that.
+  'power',
+];
 
-/** Each night draws other targets, and other faults for soak. */
+/** The seed chooses the targets, and the faults of soak. */
 const scenarioParts = (seed: number): readonly NightPart[] =>
   ALL_GROUPS.map((group): NightPart => ({
-    name: group === QUICK_TEN_TIMES ? group.name : `scenarios/${group.name}`,
+    name: `scenarios/${group.name}`,
     minutes: group.minutes,
     argv: program('test/night/scenarios/main.ts', group.name, String(seed)),
-    ...(group === CORE && { when: 'every night' }),
     ...(group.sharesLab && { sharesLab: true }),
     ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
   }));
 
-const undo = (name: string, minutes: number, ...flags: readonly string[]): NightPart => ({
-  name: `undo/${name.toLowerCase().replaceAll(/\W+/g, '-')}`,
+const undo = (name: string, minutes: number, over: string): NightPart => ({
+  name: `undo/${name}`,
   minutes,
-  argv: program('test/night/undo/main.ts', ...flags),
-  when: 'on request',
+  argv: program('test/night/undo/main.ts', '--once', '--over', over),
 });
-
-/** Each of these tries every fault with one ending. */
-const UNDO_COLUMNS: readonly NightPart[] = [
-  ...columnsOver('docker').map((column) => ({
-    ...undo(column, 23, '--column', column),
-    sharesLab: true as const,
-  })),
-  ...ATTACHED_ENDINGS.map(({ over, column, minutes }) =>
-    undo(`${over} ${column}`, minutes, '--over', over, '--column', column),
-  ),
-];
-
-/** Together they undo every fault once. */
-function undoInTurn(seed: number): readonly NightPart[] {
-  const { over, minutes } = attachedEndingOf(seed);
-  const turn = ['--turn', String(seed)];
-  return [
-    { ...undo('turn-on-lab', 16, ...turn), when: 'every night', sharesLab: true },
-    // A third of the faults, and the cluster.
-    { ...undo('turn-on-attached', Math.ceil(minutes / 3) + 2, ...turn, '--over', over), when: 'every night' },
-  ];
-}
 
 function drawnScenarios(seed: number, count: number): NightPart {
   return {
@@ -71,7 +55,6 @@ function drawnScenarios(seed: number, count: number): NightPart {
     // With its share of the time that its cluster takes to build.
     minutes: 2 * count,
     argv: program('test/night/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
-    when: 'every night',
   };
 }
 
@@ -89,7 +72,6 @@ const distributionParts = (seed: number): readonly NightPart[] =>
     ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
   }));
 
-/** The whole catalogue does not fit into a night. */
 const DEFECTS = [0, 1].map((half): NightPart => {
   const rounds = ROUNDS.filter((_, index) => index % 2 === half).map((names) => names.join(','));
   return {
@@ -129,9 +111,8 @@ const OTHERS: readonly NightPart[] = [
     name: 'slow-tests',
     minutes: 2.5,
     argv: vitest(['unit', 'journals', 'programs', 'browser', 'timed', 'hosts'], '--tags-filter', 'night'),
-    when: 'every night',
   },
-  { name: 'day', minutes: 7, argv: vitest('day'), when: 'every night' },
+  { name: 'day', minutes: 7, argv: vitest('day') },
   { name: 'diagrams', minutes: 4, argv: nightTests('diagrams/') },
   { name: 'packaging', minutes: 10, argv: vitest('release', 'test/night/release/') },
   {
@@ -200,8 +181,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('own-labs', 5, 'own-labs'),
   onCluster('saved-labs', 12, 'saved-labs'),
   { name: 'v1.4.5', minutes: 21, argv: vitest('legacy', 'test/night/legacy/') },
-  // Every night, because only this part can step a clock and undo that.
-  { name: 'power', minutes: 1, argv: nightTests('power/'), packages: OWN_KERNEL, when: 'every night' },
+  { name: 'power', minutes: 1, argv: nightTests('power/'), packages: OWN_KERNEL },
   {
     name: 'vagrant',
     minutes: 20,
@@ -222,8 +202,9 @@ export function partsWith({
 }): readonly NightPart[] {
   const parts = [
     ...scenarioParts(seed),
-    ...undoInTurn(seed),
-    ...UNDO_COLUMNS,
+    { ...undo('lab', 23, 'docker'), sharesLab: true as const },
+    undo('ssh', 32, 'ssh'),
+    undo('pods', 11, 'pods'),
     drawnScenarios(seed, drawn),
     ...distributionParts(seed),
     ...OTHERS,

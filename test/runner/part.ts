@@ -11,7 +11,7 @@ import { TEST_REPORTS } from '../support/kept-folder.ts';
 import { ROOT } from '../support/manual.ts';
 
 export interface Part {
-  /** Parts named `undo/sigint` and `undo/sigterm` can be chosen together as `undo`. */
+  /** Parts named `undo/lab` and `undo/ssh` can be chosen together as `undo`. */
   readonly name: string;
   readonly argv: readonly string[];
   readonly env?: Readonly<Record<string, string>>;

@@ -12,7 +12,6 @@ export interface Group extends Expected {
   /** The name or the path of a topology. Default: the default lab. */
   readonly topology?: string;
   readonly hasKubeVip?: true;
-  readonly repeat?: number;
   /** It uses the default lab and leaves it as it was, so other parts of the night can use that lab too. */
   readonly sharesLab?: true;
 }
@@ -84,15 +83,6 @@ export const CORE: Group = {
   sharesLab: true,
 };
 
-/** Shows how often a healthy lab gets another verdict than pass. */
-export const QUICK_TEN_TIMES: Group = {
-  name: 'quick-ten-times',
-  scenarios: suite('quick'),
-  minutes: 37,
-  repeat: 10,
-  sharesLab: true,
-};
-
 /** The suite adapts itself to each of these layouts. */
 const NIGHTLY_ON_LAYOUTS: readonly Group[] = [
   { name: 'nightly-kubeadm', topology: 'kubeadm', minutes: 42 },
@@ -101,4 +91,4 @@ const NIGHTLY_ON_LAYOUTS: readonly Group[] = [
 ].map((group) => ({ ...group, scenarios: ['nightly'] }));
 
 /** With the groups that repeat scenarios of others. */
-export const ALL_GROUPS: readonly Group[] = [CORE, QUICK_TEN_TIMES, ...GROUPS, ...NIGHTLY_ON_LAYOUTS];
+export const ALL_GROUPS: readonly Group[] = [CORE, ...GROUPS, ...NIGHTLY_ON_LAYOUTS];

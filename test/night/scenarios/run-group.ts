@@ -12,11 +12,11 @@ import { programPath, whyNotWith } from '../programs.ts';
 
 /** @throws EnvironmentError if the group needs a program that is missing */
 export async function runGroup(group: Group, hooks: CallerHooks, seed?: number): Promise<ExperimentOutcome> {
-  const { name, scenarios, repeat, accept, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
+  const { name, scenarios, accept, kubernetes = DEFAULT_PROFILE.kubernetesVersion } = group;
   const reports = keptFolder(name);
   const topology = group.hasKubeVip ? topologyWithKubeVip(reports) : group.topology;
   const outcome = await runScenarios(
-    { scenarios, repeat, seed, accept, retries: 0, kubernetes, topology, reports },
+    { scenarios, seed, accept, retries: 0, kubernetes, topology, reports },
     hooks,
   );
   hooks.signal?.throwIfAborted();

@@ -1,9 +1,9 @@
 // The parts undo/… of the night; by itself:
-// npx tsx test/night/undo/main.ts [--only fault[,fault]] [--column name[,name] | --turn seed] [--run id | --labs n] [--over docker|ssh|pods] [--json]
+// npx tsx test/night/undo/main.ts [--only fault[,fault]] [--column name[,name] | --once] [--run id | --labs n] [--over docker|ssh|pods] [--json]
 // Tests that every fault is undone however the harness ends: faults × {normal, exception in the body, SIGINT, SIGTERM, SIGKILL,
 // SIGKILL + reboot of the host}, on a real lab. With --over ssh and --over pods it uses a cluster that holdfast did not build, and also
-// tests a lost network; --way management reaches the hosts over a separate network instead of the cluster's own. With --turn, each fault
-// gets only the ending that turns.ts gives it for that seed, and is left out if that is over another transport. Prints a Markdown table;
+// tests a lost network; --way management reaches the hosts over a separate network instead of the cluster's own. With --once, each fault
+// gets only the ending that endings.ts gives it, and is left out if that is over another transport. Prints a Markdown table;
 // with --json the result, and the table on stderr. Exit code 1 when a cell is not clean or a fault has no row.
 import { parseArgs } from 'node:util';
 import { healLeftovers } from '../../../harness/run/healing/leftovers.ts';
@@ -26,11 +26,11 @@ import { UNDOABLE_FAULTS } from '../../support/undoable-faults.ts';
 import { wholeNumber } from '../../support/whole-number.ts';
 import { type Cell, tryCell } from './cell.ts';
 import { type Column, columnNamed, columnsOver, TRANSPORTS, type Transport } from './columns.ts';
+import { endingOf } from './endings.ts';
 import { atPlaces, type Place } from './place.ts';
 import { type LabState, steadyState } from './state.ts';
 import { type Subject, SUBJECTS } from './subjects.ts';
 import { nameOf, renderTable, type Row } from './table.ts';
-import { turnOf } from './turns.ts';
 
 const STEADY_TIMEOUT_MS = 150_000;
 
@@ -63,7 +63,7 @@ function requestFrom(argv: readonly string[]): Request {
     options: {
       only: { type: 'string' },
       column: { type: 'string' },
-      turn: { type: 'string' },
+      once: { type: 'boolean', default: false },
       run: { type: 'string' },
       labs: { type: 'string', default: '1' },
       over: { type: 'string', default: TRANSPORTS[0] },
@@ -101,24 +101,21 @@ function requestFrom(argv: readonly string[]): Request {
 function rowsOf(
   subjects: readonly Subject[],
   over: Transport,
-  { column, turn }: { readonly column?: string; readonly turn?: string },
+  { column, once }: { readonly column?: string; readonly once: boolean },
 ): Request['rows'] {
-  if (turn === undefined) {
+  if (!once) {
     const all = columnsOver(over);
     const columns = column?.split(',').map((typed) => requireColumn(typed, all)) ?? all;
     return subjects.map((subject) => ({ subject, columns }));
   }
   if (column !== undefined)
-    throw new UsageError('--turn chooses the endings and cannot be combined with --column');
-  const seed = wholeNumber('--turn', turn);
+    throw new UsageError('--once chooses the endings and cannot be combined with --column');
   const rows = subjects.flatMap((subject) => {
-    const its = turnOf(subject, seed);
-    return its.over === over ? [{ subject, columns: [its.column] }] : [];
+    const ending = endingOf(subject, over);
+    return ending ? [{ subject, columns: [ending] }] : [];
   });
   if (rows.length > 0) return rows;
-  throw new UsageError(
-    `--turn ${turn}: none of these faults has its turn over ${over}; change --over or --only`,
-  );
+  throw new UsageError(`--once: none of these faults has an ending over ${over}; change --over or --only`);
 }
 
 function requireColumn(typed: string, columns: readonly Column[]): Column {

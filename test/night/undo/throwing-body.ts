@@ -37,7 +37,7 @@ async function perform({
     { id: 'throwing-body', journal: path },
     {
       seed: 1,
-      command: 'npm run test:night -- undo/exception',
+      command: 'npm run test:night -- undo',
       topology: descriptor.topology,
       profile: 'as it is',
       provider: descriptor.provider,

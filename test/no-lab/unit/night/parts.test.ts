@@ -10,18 +10,10 @@ import { SUBJECTS } from '../../../night/distributions/clusters.ts';
 import { DESIGNS } from '../../../night/drawn/designs.ts';
 import { ROOT } from '../../../support/manual.ts';
 import { ALL_GROUPS, GROUPS } from '../../../night/scenarios/groups.ts';
-import { DRAWN_EACH_NIGHT, type NightPart, partsWith } from '../../../night/parts.ts';
-import { NIGHTS, partsOfNight, seedOfDate } from '../../../night/rotation.ts';
+import { NIGHT, partsWith } from '../../../night/parts.ts';
+import { chosen } from '../../../runner/stages.ts';
 
-const PARTS = partsWith({ seed: 0, drawn: DRAWN_EACH_NIGHT });
-/** Ten minutes of the two hours are left for a slow machine. */
-const MAX_MINUTES = 110;
-
-const nightOf = (seed: number): readonly NightPart[] =>
-  partsOfNight(partsWith({ seed, drawn: DRAWN_EACH_NIGHT }), seed);
-const namesOf = (parts: readonly NightPart[]): readonly string[] => parts.map(({ name }) => name);
-/** Each share of the parts meets each of the three endings on the attached cluster. */
-const SEEDS = Array.from({ length: 3 * NIGHTS }, (_, index) => 20_000 + index);
+const PARTS = partsWith({ seed: 1, drawn: 5 });
 
 test('every scenario is in one group', () => {
   expect(GROUPS.flatMap(({ scenarios }) => scenarios).toSorted()).toEqual(builtInScenarioNames().toSorted());
@@ -39,39 +31,8 @@ test('every test file of the night is in a part, and each path of a part exists'
   expect(tests.filter((file) => !folders.some((path) => file.startsWith(path)))).toEqual([]);
 });
 
-test('no night is planned for more than two hours', () => {
-  const minutesOf = (seed: number): number => nightOf(seed).reduce((sum, { minutes }) => sum + minutes, 0);
-  expect(Math.max(...SEEDS.map(minutesOf))).toBeLessThanOrEqual(MAX_MINUTES);
-});
-
-test('in any full rotation, the core runs every night and each other part once', () => {
-  const core = [
-    'scenarios/core',
-    'undo/turn-on-lab',
-    'undo/turn-on-attached',
-    'drawn',
-    'slow-tests',
-    'day',
-    'power',
-  ];
-  const others = namesOf(PARTS).filter((name) => !core.includes(name) && !name.startsWith('undo/'));
-  for (const first of SEEDS.slice(0, NIGHTS)) {
-    const nights = Array.from({ length: NIGHTS }, (_, index) => namesOf(nightOf(first + index)));
-    for (const names of nights) expect(names).toEqual(expect.arrayContaining(core));
-    expect(
-      nights
-        .flat()
-        .filter((name) => !core.includes(name))
-        .toSorted(),
-    ).toEqual(others.toSorted());
-  }
-});
-
-test('the seed changes at midnight in UTC, by one', () => {
-  const seeds = ['2026-12-31T00:00Z', '2026-12-31T23:59Z', '2027-01-01T00:00Z'].map((time) =>
-    seedOfDate(new Date(time)),
-  );
-  expect(seeds).toEqual([20_818, 20_818, 20_819]);
+test('the parts of the night exist, and are planned for at most 90 minutes', () => {
+  expect(chosen(PARTS, NIGHT).reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(90);
 });
 
 test('the accepted weaknesses name causes and scenarios that exist', () => {
