@@ -8,7 +8,7 @@ import { loadTopology } from '../../config/read-topology.ts';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
 import { silentProgress } from '../../util/progress.ts';
 import type { StepDuration } from '../../util/steps.ts';
-import { restoreOrCreateCluster, type NewCluster } from './make-cluster.ts';
+import { restoreOrCreateCluster, type NewCluster, type CachedClusterOptions } from './make-cluster.ts';
 
 const logFolder = mkdtempSync(join(tmpdir(), 'holdfast-make-cluster-'));
 afterAll(() => rmSync(logFolder, { recursive: true }));
@@ -23,7 +23,11 @@ interface Attempt {
 }
 
 /** The hosts are fake, so a cluster on saved disks never becomes steady. */
-function attempt(hasDisks: boolean, build: () => Promise<readonly StepDuration[]>): Attempt {
+function attempt(
+  hasDisks: boolean,
+  build: () => Promise<readonly StepDuration[]>,
+  restore?: CachedClusterOptions['restore'],
+): Attempt {
   const [labs, saved]: [(string | undefined)[], string[]] = [[], []];
   const provider: Provider = {
     name: 'fake',
@@ -47,7 +51,11 @@ function attempt(hasDisks: boolean, build: () => Promise<readonly StepDuration[]
   const options = { provider, topology, runId: 'lab', progress: silentProgress, signal, logFolder };
   const dependsOn = (): Promise<string> => Promise.resolve('1');
   const create = async (lab: Testbed): Promise<NewCluster> => ({ lab, steps: await build() });
-  return { made: restoreOrCreateCluster({ options, name: 'test', dependsOn, create }), labs, saved };
+  return {
+    made: restoreOrCreateCluster({ options, name: 'test', dependsOn, create, ...(restore && { restore }) }),
+    labs,
+    saved,
+  };
 }
 
 test('saved disks that cannot be used are replaced', async () => {
@@ -55,6 +63,16 @@ test('saved disks that cannot be used are replaced', async () => {
   expect((await made).steps.map(({ name }) => name)).toEqual(['hosts booted', 'created']);
   expect(labs).toEqual([DISKS, undefined]);
   expect(saved).toEqual([DISKS]);
+});
+
+test('a lab that has booted is not saved again, also if it is described anew', async () => {
+  const { made, saved } = attempt(
+    true,
+    () => Promise.reject(new Error('not expected')),
+    () => Promise.resolve({ lab: fakeLab(topology), steps: [] }),
+  );
+  await made;
+  expect(saved).toEqual([]);
 });
 
 test('a creation that fails is not repeated', async () => {

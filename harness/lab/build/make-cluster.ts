@@ -106,7 +106,7 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
   // holdfast lays the files of the key `files` over hosts that run already, so their cluster need not survive a boot.
   const isSaved = provider.save && !fresh && (topology.provision ?? !topology.userFiles);
   const disks = isSaved ? `${name} ${await dependsOn()} ${withoutFolder(topology)}` : undefined;
-  let isNew = false;
+  let isNew = false as boolean;
   const make = (savedAs?: string): Promise<NewCluster> =>
     createOnNewHosts({ ...options, savedAs }, async (lab) => {
       isNew = lab.restoredFrom === undefined;
@@ -121,7 +121,7 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
     await options.base?.checkOutAgain();
     return make();
   });
-  if (disks === undefined || made.lab.restoredFrom) return made;
+  if (disks === undefined || !isNew) return made;
   const saveDisks: SaveDisks = async (lab) => (await provider.save?.(lab, disks, signal)) ?? [];
   const saved = trackTask(progress, 'disks saved for the next cluster', () => save(saveDisks, made.lab));
   const facts = await saved.catch(() => undefined);
