@@ -38,6 +38,15 @@ test('an outage without restarts has no known cause', () => {
   expect(answerOf(changedAs(recordOf('apiservers-together'), { restarts: [] }))).toEqual(['fail', undefined]);
 });
 
+test('an apiserver that starts after the outage counts only if it was down until then', () => {
+  const record = recordOf('apiservers-together-one-late');
+  expect(answerOf(record)).toEqual(['fail', 'apiservers-restart-together']);
+  const restarts = record.events
+    .flatMap((event) => (event.type === 'drill.changed' ? event.restarts : []))
+    .map((one) => (one.host === 'cp-1' ? { ...one, atMs: one.atMs + 10_000 } : one));
+  expect(answerOf(changedAs(record, { restarts }))).toEqual(['fail', undefined]);
+});
+
 // Control-plane nodes are unheard for over 50 s, while their own apiserver or etcd member restarts.
 test.each(['apiservers-in-turn', 'etcd-in-turn'])(
   '%s fails if only kubelet restarts on the silent nodes',

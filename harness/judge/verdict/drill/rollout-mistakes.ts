@@ -20,13 +20,24 @@ interface Restarts {
   readonly isOneStep: boolean;
 }
 
+/** The outage ends with the first server that is back, and another may start only afterwards. */
+function downUntilMs(record: ScenarioRecord, program: Server, host: string, outage: Span): number {
+  const capability = program === 'etcd' ? 'etcd' : 'apiserver';
+  const own = probeSeriesOf(record)
+    .filter(({ definition }) => definition.capability === capability && definition.host === host)
+    .flatMap(({ outages }) => outages.filter(({ startMs }) => startMs < outage.toMs));
+  return Math.max(outage.toMs, ...own.map(({ lastFailedMs }) => lastFailedMs));
+}
+
 /** Returns the restarts of a program during the longest outage, if they left too few hosts to serve. */
 function restartsInOutage(record: ScenarioRecord, program: Server): Restarts | undefined {
   const [applied, outage] = [appliedOf(record), longestApiOutageOf(record)];
   if (!applied || !outage) return undefined;
   const own = applied.restarts.filter(
-    ({ name, atMs }) =>
-      name === program && atMs > outage.fromMs - CHANGE_SLACK_MS && atMs < outage.toMs + CHANGE_SLACK_MS,
+    ({ name, host, atMs }) =>
+      name === program &&
+      atMs > outage.fromMs - CHANGE_SLACK_MS &&
+      atMs < downUntilMs(record, program, host, outage) + CHANGE_SLACK_MS,
   );
   const { length } = hostsWithRole(record.run.topology, program === 'etcd' ? 'etcd' : 'master');
   if (own.length < Math.max(2, program === 'etcd' ? Math.ceil(length / 2) : length)) return undefined;
