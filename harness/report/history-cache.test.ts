@@ -7,6 +7,7 @@ import { goodRun } from '../../test/fixtures/runs/good-run.ts';
 import { reportOf } from '../../test/fixtures/runs/record-of.ts';
 import type { RunResultFile } from '../judge/result/result.ts';
 import { readRunHistory } from './history.ts';
+import { saveReferenceRuns } from './reference-runs.ts';
 import { toTrendRun, type TrendRun } from './trend/measures.ts';
 import { computeTrend } from './trend/trend.ts';
 
@@ -92,4 +93,12 @@ test('a result is read once, and only the recent and decisive runs stay loaded',
   expect(readRunHistory(reports).unreadable).toEqual([]);
   writeFileSync(join(reports, '.history.json'), '{"holdfast');
   expect(readRunHistory(reports).unreadable).toEqual([expect.stringContaining(idOf(20))]);
+});
+
+test('a reference that is judged again counts with its new values', () => {
+  const { reports, results, write } = reportsFolder();
+  for (let day = 0; day < 50; day += 1) write(day, day === 12 ? 0 : 40_000);
+  saveReferenceRuns(reports, readRunHistory(reports).runs);
+  write(12, 200_000);
+  expect(outcomeOf(readRunHistory(reports).runs)).toEqual(outcomeOf([...results.values()].map(toTrendRun)));
 });

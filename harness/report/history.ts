@@ -97,7 +97,8 @@ function updateCache(
   }
   const [listed, all] = [listedRunsOf(results), sortRunsByStartTime([...runs.values()])];
   const decisive = decisiveRuns(all, readBaselinesOrEmpty(listed.at(-1)));
-  const needed = new Set([...recentRuns(listed), ...decisive].map(({ id }) => id));
+  // A result that was judged again replaces its stored reference, even if it is no longer decisive.
+  const needed = new Set([...recentRuns(listed), ...decisive, ...references].map(({ id }) => id));
   const updated = { results, runs: all.filter(({ id }) => needed.has(id)) };
   if (listed.length > 1) writeHistoryCache(reports, updated);
   return updated;
