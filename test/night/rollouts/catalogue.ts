@@ -54,7 +54,7 @@ export const ROLLOUTS: readonly Rollout[] = [
   },
   {
     name: 'etcd-together',
-    edits: [etcdPlay(3), ['holdfast.yaml', '15s', '5s']],
+    edits: [etcdPlay(3)],
     cause: 'etcd-members-restart-together',
     says: /Keep more snapshots/,
   },
@@ -79,7 +79,7 @@ export const ROLLOUTS: readonly Rollout[] = [
   { name: 'apiservers-in-turn', edits: [FLAG], says: /kube-apiserver on cp-1, cp-2 and cp-3/ },
   {
     name: 'etcd-in-turn',
-    edits: [etcdPlay(1), ['holdfast.yaml', '15s', '5s']],
+    edits: [etcdPlay(1)],
     says: /etcd on cp-1, cp-2 and cp-3/,
   },
   {
