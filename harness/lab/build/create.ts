@@ -36,6 +36,12 @@ const START_WAITING_KUBELET_SCRIPT = `timeout 10 systemctl is-system-running --w
 const RESTART_KUBELET_SCRIPT = '! systemctl is-active --quiet kubelet || systemctl restart kubelet';
 
 /**
+ * A pod that connects to a Service before kube-proxy has written its rules stays without them until its timeout, which is 30 s for
+ * CoreDNS. Without the entry in conntrack, its next SYN gets them.
+ */
+const FORGET_UNANSWERED_SCRIPT = 'for _ in $(seq 30); do conntrack -D -p tcp --state SYN_SENT; sleep 1; done';
+
+/**
  * Waits for the steady state of a cluster whose hosts have booted from saved disks.
  * @throws StepError, whose cause is a WaitTimeoutError if the cluster does not come back
  */
@@ -62,13 +68,31 @@ export async function restoreCluster(
           return { done: undefined };
         });
         await runOnNodes(place, RESTART_KUBELET_SCRIPT);
-        await waitFor('steady state', limit, createSteadyStatePoller(cluster));
+        await whileOnNodes(place, FORGET_UNANSWERED_SCRIPT, () =>
+          waitFor('steady state', limit, createSteadyStatePoller(cluster)),
+        );
       } finally {
         cluster.close();
       }
     },
   };
   return runSteps([steady], lab, options);
+}
+
+/** The script only saves time, so it may fail. */
+async function whileOnNodes(
+  place: LabStepContext,
+  script: string,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const ended = new AbortController();
+  const running = runOnNodes({ ...place, signal: ended.signal }, script).catch(() => undefined);
+  try {
+    await work();
+  } finally {
+    ended.abort();
+    await running;
+  }
 }
 
 async function runOnNodes(place: LabStepContext, script: string): Promise<void> {
