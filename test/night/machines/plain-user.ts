@@ -28,7 +28,7 @@ export class PlainUser {
     const variables = [
       `HOME=${this.home}`,
       'PATH=/usr/local/bin:/usr/bin:/bin',
-      `HOLDFAST_KUBERNETES=${process.env.HOLDFAST_KUBERNETES}`,
+      ...['HOLDFAST_KUBERNETES', 'HOLDFAST_RELEASE_MIRROR'].map((name) => `${name}=${process.env[name]}`),
     ];
     const asUser = ['setpriv', '--reuid=nobody', `--regid=${group}`, '--clear-groups'];
     this.#prefix = [...prefix, ...asUser, 'env', '-i', '-C', this.home, ...variables];
