@@ -47,6 +47,30 @@ test('an apiserver that starts after the outage counts only if it was down until
   expect(answerOf(changedAs(record, { restarts }))).toEqual(['fail', undefined]);
 });
 
+function withBusyShare(record: ScenarioRecord, share: number): ScenarioRecord {
+  const events = record.events.map((event) => {
+    if (event.type !== 'machine') return event;
+    const busyCores = share * event.cores;
+    return { ...event, busyCores, labCores: busyCores, harnessCores: 0 };
+  });
+  return { ...record, events };
+}
+
+test('servers that are all slow while the commands take every core prove nothing', () => {
+  const record = recordOf('new-node-without-free-cores');
+  expect(judgeScenario(record).verdict).toBe('inconclusive');
+  expect(judgeScenario(withBusyShare(record, 0.7)).verdict).toBe('fail');
+});
+
+test.each(ROLLOUTS.filter(({ cause }) => cause))(
+  '$name also fails without a free core',
+  ({ name, cause }) => {
+    const record = recordOf(name);
+    expect(record.events.some(({ type }) => type === 'machine')).toBe(true);
+    expect(answerOf(withBusyShare(record, 1))).toEqual(['fail', cause]);
+  },
+);
+
 // Control-plane nodes are unheard for over 50 s, while their own apiserver or etcd member restarts.
 test.each(['apiservers-in-turn', 'etcd-in-turn'])(
   '%s fails if only kubelet restarts on the silent nodes',

@@ -25,6 +25,7 @@ import {
   inconclusiveIfOverloaded,
   overloadRemark,
 } from '../../timeline/measurement/machine.ts';
+import { starvedByChange } from '../../timeline/measurement/starved-lab.ts';
 import { describeFailureBeforeFault } from '../../promise/own-probes.ts';
 import {
   injectedFaults,
@@ -162,7 +163,9 @@ function judgeOutage(
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
   // A single failed request has no length, but proves that there was an outage.
   const byLength = limitMs === 0 ? 'fail' : judgeAgainstLimit({ lowerMs, upperMs }, limitMs);
-  const verdict = inconclusiveIfOverloaded(byLength, overloadPeriods(record), span, lowerMs - limitMs);
+  const starved = byLength === 'fail' ? starvedByChange(record, span) : [];
+  const busy = starved.length > 0 ? starved : overloadPeriods(record);
+  const verdict = inconclusiveIfOverloaded(byLength, busy, span, lowerMs - limitMs);
   const { end, repairMs = Infinity } = toClientOutage(record, series, outage);
   const isOpen = verdict === 'pass' && end === 'with the repair';
   if (isOpen && isLostByDesign(record, series, repairMs)) {
@@ -178,7 +181,9 @@ function judgeOutage(
     ? 'The fault was healed while the outage lasted, before the limit ran out.'
     : verdict === byLength
       ? whyLengthIsUndecided(outage, verdict)
-      : overloadRemark(overloadPeriods(record), span);
+      : starved.length > 0
+        ? 'The commands kept all cores busy, and every server was slow. Use a machine with more cores.'
+        : overloadRemark(busy, span);
   return {
     verdict: isOpen ? 'inconclusive' : verdict,
     measured: { of: 'length', lowerMs, upperMs, limitMs },
