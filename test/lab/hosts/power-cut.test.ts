@@ -1,4 +1,5 @@
 // A power cut of a container is silent, and loses what was not synced. test/night/machines/real-faults holds that against a machine.
+import { existsSync } from 'node:fs';
 import Docker from 'dockerode';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { FaultCall } from '../../../harness/faults/fault.ts';
@@ -142,6 +143,29 @@ describe('a host in a container', () => {
       await cpuHog.inject(call);
       await cpuHog.heal(call);
       expect(await shell(quota)).toMatch(/^50000\b/);
+    },
+  );
+
+  // With cgroup v2, a frozen process can be killed.
+  test.runIf(existsSync('/sys/fs/cgroup/freezer'))(
+    'a frozen cgroup inside a host prevents neither its power cut nor its removal',
+    async () => {
+      const freeze = `cd /sys/fs/cgroup/freezer; mkdir -p inner; sleep 600 > /dev/null 2>&1 &
+echo $! > inner/cgroup.procs; echo FROZEN > inner/freezer.state`;
+      await shell(freeze);
+      await lab.power(TARGET).off();
+      expect(await lab.power(TARGET).state()).toBe('off');
+      await lab.power(TARGET).on();
+      const other = await provider.provision({
+        topology: TWO_HOSTS,
+        runId: newRunId(new Date()),
+        progress: silentProgress,
+      });
+      await other.host(TARGET).run(['sh', '-euc', freeze]);
+      await provider.destroy(other.descriptor.runId);
+      expect(
+        await docker.listContainers({ all: true, filters: labelFilter(other.descriptor.runId) }),
+      ).toEqual([]);
     },
   );
 });

@@ -9,6 +9,7 @@ import type Docker from 'dockerode';
 import type { PreparedPowerCut } from '../../../hosts/host.ts';
 import { HoldfastError } from '../../../util/errors.ts';
 import { withTimeout } from '../../../util/wait.ts';
+import { thawScript } from './thaw.ts';
 import { DISCARD_UNSYNCED_WRITES_FUNCTION } from './var-disk.ts';
 
 const ANSWER_TIMEOUT_MS = 30_000;
@@ -19,7 +20,7 @@ const DISCARDED = 'discarded';
 
 /**
  * The processes are stopped first, so that none reacts to the lost link or disk. The link goes before the disk, so that no write is
- * acknowledged and then refused. With cgroup v1, a frozen process cannot die until it is thawed. Inside a process namespace, poweroff only
+ * acknowledged and then refused. Inside a process namespace, poweroff only
  * kills that namespace (reboot(2)). Without the capability for that, the signal makes systemd power off.
  */
 const POWER_CUT_SCRIPT = `exec 2>&1
@@ -31,7 +32,7 @@ exec 2> /dev/null
 kill -STOP -1
 ip link set dev eth0 down
 discard_unsynced_writes /proc/1/root/var && echo ${DISCARDED}
-echo THAWED > /proc/1/root/sys/fs/cgroup/freezer/freezer.state
+${thawScript('/proc/1/root/sys/fs/cgroup/freezer/')}
 SYSTEMD_IGNORE_CHROOT=1 poweroff --force --no-sync --no-wtmp || kill -s RTMIN+14 1`;
 
 /**

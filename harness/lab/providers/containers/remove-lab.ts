@@ -8,6 +8,7 @@ import { parseBridgeRules, REMOVE_UNUSED_RULES_SCRIPT } from '../engine/firewall
 import { originalInotifyLimits, setInotifyLimitsScript } from '../engine/inotify.ts';
 import { readMachineFacts } from '../engine/machine-facts.ts';
 import { ALL_LABS_FILTER, labelFilter, runLabels } from './labels.ts';
+import { thawContainer } from './thaw.ts';
 
 const REMOVAL_TIMEOUT_MS = 60_000;
 
@@ -64,9 +65,16 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
 }
 
 async function removeContainer(docker: Docker, id: string): Promise<void> {
+  const remove = (): Promise<unknown> => docker.getContainer(id).remove({ force: true, v: true });
   try {
-    await docker.getContainer(id).remove({ force: true, v: true });
+    await remove();
   } catch (thrown) {
+    if (httpStatusOfError(thrown) === 500) {
+      // If the cause is another one, the second attempt names it.
+      await thawContainer(docker, id).catch(() => undefined);
+      await remove();
+      return;
+    }
     if (httpStatusOfError(thrown) !== 409) throw thrown;
     // Another process is removing the container. The network can only be removed afterwards.
     await waitFor(`the removal of container ${id}`, { timeoutMs: REMOVAL_TIMEOUT_MS }, async () => {
