@@ -145,12 +145,15 @@ export async function restoreLab(
     await ensureGateway(lab.descriptor, provider, variables, signal);
   };
   await Promise.all([
-    startGateway(),
     addNamesToObserver(lab, signal),
     recordRemarks(lab, notes.remarks),
     keeper.run(['rm', NOTES_PATH]),
   ]);
-  const steps = await awaitReturn(lab, options);
+  const [gateway, returning] = [startGateway(), awaitReturn(lab, options)];
+  await Promise.allSettled([gateway, returning]);
+  // Without its gateway, a cluster may be unable to come back, so that error comes first.
+  await gateway;
+  const steps = await returning;
   const { facts } = await trackTask(progress, 'compared with the built lab', () =>
     requireAsBuilt(lab, notes, options),
   );
