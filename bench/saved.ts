@@ -20,11 +20,11 @@ const folder = await mkdtemp(join(tmpdir(), 'holdfast-saved-'));
 const [copy, reports] = [join(folder, 'repository'), join(folder, 'reports')];
 
 interface Timed {
-  readonly toFaultS: number;
+  readonly seconds: number;
   readonly steps: readonly { readonly name: string; readonly ms: number }[];
 }
 
-async function timeToFault(signal: AbortSignal): Promise<Timed> {
+async function timeUntil(words: string, signal: AbortSignal): Promise<Timed> {
   const startedMs = performance.now();
   const topology = join(copy, basename(values.topology));
   const run = startHoldfast(
@@ -38,12 +38,12 @@ async function timeToFault(signal: AbortSignal): Promise<Timed> {
   );
   run.child.stderr?.pipe(process.stderr);
   const ended = endOf(run, signal);
-  await run.said(' fault: ');
-  const toFaultS = (performance.now() - startedMs) / 1000;
+  await run.said(words);
+  const seconds = (performance.now() - startedMs) / 1000;
   run.child.kill('SIGINT');
   await ended;
   const result = runResultSchema.parse(JSON.parse(readFileSync(join(reports, 'latest/result.json'), 'utf8')));
-  return { toFaultS, steps: result.provision.steps };
+  return { seconds, steps: result.provision.steps };
 }
 
 const secondsOf = ({ steps }: Timed, pattern: RegExp): number =>
@@ -53,16 +53,18 @@ async function measure(signal: AbortSignal): Promise<void> {
   cpSync(dirname(values.topology), copy, { recursive: true, verbatimSymlinks: true });
   // No lab has been saved with this file.
   writeFileSync(join(copy, 'benchmark.txt'), randomUUID());
-  const built = await timeToFault(signal);
-  const booted = await timeToFault(signal);
+  // Neither run may include the build of the hosts' images.
+  await timeUntil('cluster …', signal);
+  const built = await timeUntil(' fault: ', signal);
+  const booted = await timeUntil(' fault: ', signal);
   if (secondsOf(booted, /provision\[/) > 0) throw new Error('the second run has built the lab again');
   // A run that saves nothing checks the files too.
   const savingS = secondsOf(built, /disks saved/) - secondsOf(built, /files checked/);
-  const builtS = built.toFaultS - savingS;
+  const builtS = built.seconds - savingS;
   console.log(
     `new lab: ${builtS.toFixed(0)} s; installer: ${secondsOf(built, /provision\[/).toFixed(0)} s; saving adds ${savingS.toFixed(0)} s`,
   );
-  console.log(`saved lab: ${booted.toFaultS.toFixed(0)} s; ratio ${(booted.toFaultS / builtS).toFixed(2)}`);
+  console.log(`saved lab: ${booted.seconds.toFixed(0)} s; ratio ${(booted.seconds / builtS).toFixed(2)}`);
   for (const { name, ms } of booted.steps)
     if (ms >= 500) console.log(`  ${name}: ${(ms / 1000).toFixed(1)} s`);
 }
