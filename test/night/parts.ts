@@ -149,7 +149,7 @@ const OTHERS: readonly NightPart[] = [
   { name: 'without-root', minutes: 4, argv: nightTests('machines/without-root') },
   {
     name: 'engine-in-vm',
-    minutes: 20,
+    minutes: 33,
     argv: nightTests('machines/engine-in-vm'),
     packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
   },

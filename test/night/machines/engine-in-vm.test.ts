@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { shellQuote } from '../../../harness/hosts/host.ts';
 import { runLocal } from '../../../harness/hosts/local.ts';
+import { measureVipTakeover } from '../../../harness/report/reporters/digest.ts';
 import { EmulatedMachine } from './emulated-machine.ts';
 import { PlainUser, REACH_SCRIPT } from './plain-user.ts';
 
@@ -91,4 +92,11 @@ test('the faults of the network, CPU, memory and disk take effect and heal', asy
 test('down leaves the machine as it was', async () => {
   await user.holdfast('down');
   expect(await machine.run(STATE_SCRIPT)).toBe(before.state);
+});
+
+test('the VIP moves between two hosts', async () => {
+  await user.holdfast('run power-off-vip-holder --topology pair --retries 0 --fresh --verbose');
+  const { verdict, cleanliness, scenarios } = user.latestResult();
+  expect([verdict, cleanliness]).toEqual(['pass', 'clean']);
+  expect(scenarios.map(measureVipTakeover)).toEqual([expect.objectContaining({ ms: expect.any(Number) })]);
 });
