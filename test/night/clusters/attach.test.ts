@@ -229,7 +229,7 @@ describe('a cluster that holdfast did not build', () => {
     const inject = (host: string): Promise<Ended> =>
       holdfast(
         ...['inject', 'pause-process', host, '--param', 'process=kubelet', '--for', `${FOR_S}s`],
-        ...['--limit', `${LIMIT_S}s`, '--cluster', run, '--yes-break', 'foreign', '--reports', folder],
+        ...['--deadline', `${LIMIT_S}s`, '--cluster', run, '--yes-break', 'foreign', '--reports', folder],
       );
     /** Injects a fault on worker-1 and causes the incident while the fault is active. */
     const duringFault = (incident: () => Promise<unknown>): Promise<Ended> =>

@@ -71,7 +71,7 @@ function byHand({ subject, column, reached, folder }: InjectingOptions): readonl
   // If the hosts are to heal by themselves, they do so at the limit. Otherwise the child must heal before the hosts do.
   const forMs = column === 'normal' ? NORMAL_MS : limitMs;
   const hostLimitMs = ENDINGS[column].unhealed ? limitMs : limitMs + 60_000;
-  const times = ['--for', `${forMs}ms`, '--limit', `${hostLimitMs}ms`];
+  const times = ['--for', `${forMs}ms`, '--deadline', `${hostLimitMs}ms`];
   // --force, because this program itself uses the lab.
   const where = ['--cluster', reached.lab.descriptor.runId, '--force', '--reports', folder];
   return [HOLDFAST, 'inject', fault, target, ...given, ...times, ...where, ...allowed(reached)];
