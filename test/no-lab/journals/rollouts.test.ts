@@ -20,6 +20,13 @@ function changedAs(record: ScenarioRecord, fields: Partial<HostsChanged>): Scena
   return { ...record, events };
 }
 
+function withShiftedRestarts(record: ScenarioRecord, host: string, shiftMs: number): ScenarioRecord {
+  const restarts = record.events
+    .flatMap((event) => (event.type === 'drill.changed' ? event.restarts : []))
+    .map((one) => (one.host === host ? { ...one, atMs: one.atMs + shiftMs } : one));
+  return changedAs(record, { restarts });
+}
+
 test.each(ROLLOUTS)('$name has the cause $cause', ({ name, cause }) => {
   expect(answerOf(recordOf(name))).toEqual([cause === undefined ? 'pass' : 'fail', cause]);
 });
@@ -41,10 +48,7 @@ test('an outage without restarts has no known cause', () => {
 test('an apiserver that starts after the outage counts only if it was down until then', () => {
   const record = recordOf('apiservers-together-one-late');
   expect(answerOf(record)).toEqual(['fail', 'apiservers-restart-together']);
-  const restarts = record.events
-    .flatMap((event) => (event.type === 'drill.changed' ? event.restarts : []))
-    .map((one) => (one.host === 'cp-1' ? { ...one, atMs: one.atMs + 10_000 } : one));
-  expect(answerOf(changedAs(record, { restarts }))).toEqual(['fail', undefined]);
+  expect(answerOf(withShiftedRestarts(record, 'cp-1', 10_000))).toEqual(['fail', undefined]);
 });
 
 function withBusyShare(record: ScenarioRecord, share: number): ScenarioRecord {
@@ -87,10 +91,7 @@ test.each([
   ['more than a grace period before it is heard', -45_500],
 ])('a node is not excused by an apiserver that starts %s', (_, shiftMs) => {
   const record = recordOf('apiservers-in-turn');
-  const restarts = record.events
-    .flatMap((event) => (event.type === 'drill.changed' ? event.restarts : []))
-    .map((one) => (one.host === 'cp-3' ? { ...one, atMs: one.atMs + shiftMs } : one));
-  const { violations = [] } = judgeScenario(changedAs(record, { restarts }));
+  const { violations = [] } = judgeScenario(withShiftedRestarts(record, 'cp-3', shiftMs));
   expect(violations.map(({ explanation }) => explanation)).toEqual([
     expect.stringMatching(/^cp-3 sent no heartbeat/),
   ]);

@@ -12,6 +12,7 @@ const EDGE_MS = 3_000;
  * was down. Otherwise it returns none.
  */
 export function starvedByChange(record: ScenarioRecord, { fromMs, toMs }: Span): readonly BusyCpuPeriod[] {
+  if (!record.started.applies) return [];
   const servers = probeSeriesOf(record).filter(({ definition }) =>
     ['apiserver', 'etcd'].includes(definition.capability),
   );
@@ -21,5 +22,5 @@ export function starvedByChange(record: ScenarioRecord, { fromMs, toMs }: Span):
     return during.some(({ ok }) => ok) && failures.has('timeout') && !failures.has('refused');
   });
   const hasEtcd = servers.some(({ definition }) => definition.capability === 'etcd');
-  return record.started.applies && hasEtcd && areOnlySlow ? cpuSaturatedPeriods(record) : [];
+  return hasEtcd && areOnlySlow ? cpuSaturatedPeriods(record) : [];
 }
