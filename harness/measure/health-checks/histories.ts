@@ -12,7 +12,7 @@ import { truncateMiddle } from '../../util/text.ts';
 import { withTimeout } from '../../util/wait.ts';
 import { MeasuredClocks } from '../clock/host-clocks.ts';
 import { readHealthCheckLines } from './log-reader.ts';
-import { scriptChanges, serverChanges, serversInLog, type TimedLine } from './states.ts';
+import { type CheckScript, scriptChanges, serverChanges, serversInLog, type TimedLine } from './states.ts';
 
 const HOST_TIMEOUT_MS = 10_000;
 const MAX_TEXT_LENGTH = 200;
@@ -62,7 +62,7 @@ export async function readHealthChecks(
   return histories.length > 0 ? { type: 'health-checks.read', atMs: clock.now(), histories } : undefined;
 }
 
-function scriptsOn(host: string, instances: readonly VrrpInstance[]): { name: string; command?: string }[] {
+function scriptsOn(host: string, instances: readonly VrrpInstance[]): CheckScript[] {
   const all = instances.flatMap((one) =>
     one.host === host ? [...(one.ignoredChecks ?? []), ...one.trackScripts] : [],
   );

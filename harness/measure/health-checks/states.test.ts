@@ -39,6 +39,14 @@ test.each([
   expect(changes.map(({ state }) => state).join(' ')).toBe(expected);
 });
 
+test('a success on the console does not count if the file of the script cannot start', () => {
+  const [lines, fromMs] = timed([START, UP, '|']);
+  const script = { name: 'api', command: '/opt/check 6443', cannotStart: 'carriage return' } as const;
+  expect(scriptChanges(lines, script, fromMs)).toEqual([
+    { atMs: fromMs, state: 'cannot-start', text: '/opt/check cannot start: carriage return' },
+  ]);
+});
+
 const WORKER = '[NOTICE]   (229) : New worker (232) forked';
 const DOWN =
   '[WARNING]  (232) : Server pool/a is DOWN, reason: Layer4 connection problem, info: "Connection refused", check duration: 0ms. 1 active and 1 backup servers left. 0 sessions active, 0 requeued, 0 remaining in queue.';

@@ -1,6 +1,7 @@
 // Converts the log lines of keepalived and HAProxy to the states of their health checks. The messages are those of keepalived 2.2 and
 // HAProxy 2.6. A line in other words changes no state, so a check whose results are logged otherwise stays unknown.
 import { posix } from 'node:path';
+import type { TrackScript } from '../../domain/vrrp.ts';
 import type { HealthCheckChange, HealthCheckState } from '../../record/health-checks.ts';
 
 export interface TimedLine {
@@ -23,13 +24,15 @@ const DISABLED_BY_NAME_PATTERNS = [
 const NOT_EXECUTABLE_PATTERN = /script '(.+)' is not executable .* disabling/;
 const START_ERROR_PATTERN = /Error exec-ing command '(.+?)'/;
 
+export type CheckScript = Pick<TrackScript, 'name'> & Partial<Pick<TrackScript, 'command' | 'cannotStart'>>;
+
 /**
  * Returns the states of one vrrp_script.
  * @param fromMs the start of the scenario
  */
 export function scriptChanges(
   lines: readonly TimedLine[],
-  { name, command = '' }: { readonly name: string; readonly command?: string },
+  { name, command = '', cannotStart }: CheckScript,
   fromMs: number,
 ): HealthCheckChange[] {
   const [program = ''] = command.replace(/^["']/, '').split(/[\s"']/);
@@ -40,12 +43,14 @@ export function scriptChanges(
   };
   // The error is repeated at every interval, so an older one is about a script that has been repaired since.
   const startError = lines.find(({ atMs, text }) => atMs >= fromMs && isOwn(START_ERROR_PATTERN, text));
+  // keepalived never writes that error to its console, so in a container only the script's file shows the problem.
+  const reason = startError?.text ?? (cannotStart && `${program} cannot start: ${cannotStart}`);
   const changes: HealthCheckChange[] = [];
   for (const { atMs, text } of lines) {
     const state = isOwn(NOT_EXECUTABLE_PATTERN, text)
       ? 'disabled'
       : scriptStateAfter(text, name, changes.at(-1)?.state);
-    if (state === 'up' && startError) changes.push({ atMs, state: 'cannot-start', text: startError.text });
+    if (state === 'up' && reason) changes.push({ atMs, state: 'cannot-start', text: reason });
     else if (state) changes.push({ atMs, state, text });
   }
   // The errors themselves may have pushed keepalived's start out of the lines that were read.
