@@ -3,7 +3,7 @@ const HANG = 'hang-apiserver';
 const STOP = 'stop-balancer-on-vip-holder';
 const POWER = 'power-off-vip-holder';
 
-/** The name under which main.ts runs the example as it is. */
+/** The name under which the test runs the example as it is. */
 export const UNCHANGED = 'unchanged';
 
 export interface Commit {
@@ -14,7 +14,7 @@ export interface Commit {
 }
 
 export interface Harm {
-  /** The public fix or report after which the commit was written, if there is one. docs/track-record.md links to it. */
+  /** The public fix or report after which the commit was written, if there is one. README.md links to it. */
   readonly source: string | undefined;
   /** Whether the scenario must fail. Otherwise a finding about the built cluster is enough. */
   readonly isMeasured: boolean;

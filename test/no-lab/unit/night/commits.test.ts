@@ -22,8 +22,8 @@ test.each(COMMITS)('$name changes the example', { tags: ['night'] }, ({ name }) 
   expect(readFileSync(join(folder, file), 'utf8')).not.toBe(readFileSync(join(EXAMPLE, file), 'utf8'));
 });
 
-test('the manual has each bad commit, with its source and how it is found', () => {
-  const rows = textOfPage('docs/track-record.md').split('\n');
+test('the README has each bad commit, with its source and how it is found', () => {
+  const rows = textOfPage('test/night/commits/README.md').split('\n');
   for (const { name, harm } of COMMITS) {
     if (!harm) continue;
     const row = rows.find((one) => one.includes(`/${name}.patch)`));
