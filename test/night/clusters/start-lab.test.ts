@@ -145,10 +145,10 @@ test('a fault lasts until a function has recovered, and keeps a connection throu
     name: 'It recovers',
     limits: ['orders outage 10s'],
   } as const;
-  const { disruptions, impact, caveats } = await lab.during(wanted, () => (fromMs = Date.now() + 6_000));
+  const { outages, impact, caveats } = await lab.during(wanted, () => (fromMs = Date.now() + 6_000));
   expect(problemsOfLastScenario()).toEqual([]);
   expect(impact?.[0]?.clients.find(({ client }) => client === 'orders')?.outage?.end).toBe('by itself');
-  const { lowerMs = 0, upperMs = 0 } = disruptions?.find(({ probe }) => probe === 'orders') ?? {};
+  const { lowerMs = 0, upperMs = 0 } = outages.find(({ probe }) => probe === 'orders') ?? {};
   expect([lowerMs <= 4_000, upperMs >= 4_000]).toEqual([true, true]);
   expect([idle.readyState, caveats]).toEqual(['open', [expect.stringContaining('led through 10-10-102-93')]]);
 });

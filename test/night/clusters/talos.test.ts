@@ -66,7 +66,7 @@ describe('the stand-in for Talos', () => {
 
   test('the pod undoes a fault on the container runtime after holdfast was killed', async () => {
     // After 30 s without its runtime, kubelet can report the node as not Ready, and the next fault would be refused.
-    const times = ['--for', '3s', '--limit', '15s'];
+    const times = ['--for', '3s', '--deadline', '15s'];
     await abandon('pause-process', 'worker-2', '--param', 'process=containerd', ...times);
     const state = async (): Promise<string> =>
       (await lab.host('worker-2').run(['ps', '-C', 'containerd', '-o', 'state='])).stdout.trim();

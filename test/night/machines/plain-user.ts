@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runLocal } from '../../../harness/hosts/local.ts';
-import type { RunResult } from '../../../harness/index.ts';
+import type { RunResultFile } from '../../../harness/judge/result/result.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -54,8 +54,8 @@ export class PlainUser {
     return this.run(['./node', 'bin/holdfast.mjs', ...words.split(' ')], acceptExitCodes);
   }
 
-  latestResult(): RunResult {
-    return JSON.parse(readFileSync(join(this.home, 'reports/latest/result.json'), 'utf8')) as RunResult;
+  latestResult(): RunResultFile {
+    return JSON.parse(readFileSync(join(this.home, 'reports/latest/result.json'), 'utf8')) as RunResultFile;
   }
 
   /** Keeps the reports under this name. */
