@@ -106,7 +106,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: ${{ fromJSON(inputs.all && '[1, 2, 3, 4, 5, 6, 7, 8]' || '[1]') }}
+        shard: ${{ fromJSON(inputs.all && '[1, 2, 3]' || '[1]') }}
     env:
       KUBE_VIP_IMAGE: ghcr.io/kube-vip/kube-vip:v1.2.3
       K0S_VERSION: v1.34.3+k0s.0
@@ -129,19 +129,17 @@ jobs:
           echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_HELM=$(command -v helm)" >> "$GITHUB_ENV"
-      # The Vagrant parts build their box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
+      # The part vagrant builds its box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
       - run: >-
           sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}
           --shard ${{ matrix.shard }}/${{ strategy.job-total }}
-          --may-skip vagrant --may-skip vagrant-verdict
-      # Also after a pass, which keeps the drawn scenarios that showed a defect of the model.
-      - if: ${{ !cancelled() }}
+          --may-skip vagrant
+      - if: failure()
         run: sudo mkdir -p reports && sudo chmod -R a+rX reports
-      - if: ${{ !cancelled() }}
+      - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: night-${{ matrix.shard }}
           path: |
             reports/tests/**/*.log
             reports/tests/**/*.jsonl
-            reports/tests/drawn/**/*.scenario.*

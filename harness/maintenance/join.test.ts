@@ -1,4 +1,4 @@
-// test/night/clusters/attach.test.ts joins a node of a real cluster.
+// test/night/clusters/safety.test.ts joins a node of a real cluster.
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { STACKED } from '../../test/fixtures/runs/found-topology.ts';

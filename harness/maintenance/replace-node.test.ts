@@ -1,4 +1,4 @@
-// test/night/clusters/attach.test.ts replaces a node of a real cluster.
+// test/night/clusters/safety.test.ts replaces a node of a real cluster.
 import { expect, test } from 'vitest';
 import { fakeLab, type FakeLab } from '../../test/support/hosts/fake-lab.ts';
 import type { Cluster } from '../cluster/cluster.ts';

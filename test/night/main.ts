@@ -1,4 +1,4 @@
-// npm run test:night [-- part… | --all] [--seed n] [--count n] [--shard 3/8] [--may-skip part] [--list]: the tests that need more than one
+// npm run test:night [-- part… | --all] [--seed n] [--shard 2/3] [--may-skip part] [--list]: the tests that need more than one
 // cluster, or much time. README.md explains the flags.
 import { parseArgs } from 'node:util';
 import type { Shard } from '../../harness/record/events.ts';
@@ -10,14 +10,12 @@ import { chosen, runStages } from '../runner/stages.ts';
 import { keepLab } from '../support/kept-lab.ts';
 import { runProgram } from '../support/program.ts';
 import { wholeNumber } from '../support/whole-number.ts';
-import { SCENARIOS_PER_CLUSTER } from './drawn/designs.ts';
 import { NIGHT, type NightPart, partsWith } from './parts.ts';
 import { SharedLab } from './shared-lab.ts';
 
 const OPTIONS = {
   all: { type: 'boolean', default: false },
   seed: { type: 'string', default: '1' },
-  count: { type: 'string', default: String(SCENARIOS_PER_CLUSTER) },
   shard: { type: 'string', default: '1/1' },
   'may-skip': { type: 'string', multiple: true },
   list: { type: 'boolean', default: false },
@@ -26,7 +24,7 @@ const OPTIONS = {
 function shardOf(text: string): Shard {
   const [, current, total] = (/^(\d{1,3})\/(\d{1,3})$/.exec(text) ?? []).map(Number);
   if (current && total && current <= total) return { current, total };
-  throw new UsageError(`--shard ${text}: expected a shard and their number, such as 3/8`);
+  throw new UsageError(`--shard ${text}: expected a shard and their number, such as 2/3`);
 }
 
 async function runParts(
@@ -58,7 +56,7 @@ await runProgram(async ({ signal }) => {
   if (values.all && names.length > 0)
     throw new UsageError('--all runs every part: leave out the names, or --all');
   const seed = wholeNumber('--seed', values.seed);
-  const all = partsWith({ seed, drawn: wholeNumber('--count', values.count, 1) });
+  const all = partsWith(seed);
   const maySkip = values['may-skip'] ? chosen(all, values['may-skip']) : [];
   const wanted = chosen(all, values.all || names.length > 0 ? names : NIGHT);
   const parts = tasksOfShard(wanted, ({ minutes }) => minutes, shardOf(values.shard));

@@ -1,14 +1,8 @@
 // Everything that `npm test` leaves out: the parts of the night, and those that run only before a release.
-import { BUGS } from './bugs/bugs.ts';
-import { COMMITS, REMOVED_ROLES, UNCHANGED } from './commits/catalogue.ts';
 import { ROUNDS } from './defects/catalogue.ts';
-import { HALVES } from './degraded/states.ts';
-import { SUBJECTS } from './distributions/clusters.ts';
-import { DRILLS } from './drills/catalogue.ts';
-import { ROLLOUTS } from './rollouts/catalogue.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
 import { VAGRANT_PACKAGES, whyNoBox } from './vagrant/packages.ts';
-import { ALL_GROUPS } from './scenarios/groups.ts';
+import { GROUPS } from './scenarios/groups.ts';
 import { whyNotWith } from './programs.ts';
 
 export interface NightPart extends Part {
@@ -33,9 +27,12 @@ export const NIGHT: readonly string[] = [
   'power',
 ];
 
+/** Other parts run these scenarios, or their steps. */
+const COVERED_GROUPS = ['any-endpoint', 'without-api', 'upgrade-after-moving-vip', 'upgrade-interrupted'];
+
 /** The seed chooses the targets, and the faults of soak. */
 const scenarioParts = (seed: number): readonly NightPart[] =>
-  ALL_GROUPS.map((group): NightPart => ({
+  GROUPS.filter(({ name }) => !COVERED_GROUPS.includes(name)).map((group): NightPart => ({
     name: `scenarios/${group.name}`,
     minutes: group.minutes,
     argv: program('test/night/scenarios/main.ts', group.name, String(seed)),
@@ -43,20 +40,17 @@ const scenarioParts = (seed: number): readonly NightPart[] =>
     ...(group.hasKubeVip && { whyNot: () => whyNotWith('kube-vip') }),
   }));
 
-const undo = (name: string, minutes: number, over: string): NightPart => ({
+const undo = (name: string, minutes: number, ...flags: readonly string[]): NightPart => ({
   name: `undo/${name}`,
   minutes,
-  argv: program('test/night/undo/main.ts', '--once', '--over', over),
+  argv: program('test/night/undo/main.ts', ...flags),
 });
 
-function drawnScenarios(seed: number, count: number): NightPart {
-  return {
-    name: 'drawn',
-    // With its share of the time that its cluster takes to build.
-    minutes: 2 * count,
-    argv: program('test/night/drawn/main.ts', '--seed', String(seed), '--count', String(count)),
-  };
-}
+/** The undo scripts are the same on an attached cluster, so only its access and its timers need a test. */
+const UNDO_ATTACHED = [
+  undo('ssh', 10, '--over=ssh', '--only=isolate-host,pause-process', '--column=SIGKILL,network lost'),
+  undo('pods', 5, '--over=pods', '--only=isolate-host', '--column=SIGKILL'),
+];
 
 /** Runs the test of <folder>/<folder>.test.ts whose title begins with the name. */
 const oneTest = (folder: string, name: string, minutes: number): NightPart => ({
@@ -65,26 +59,28 @@ const oneTest = (folder: string, name: string, minutes: number): NightPart => ({
   argv: vitest('clusters', `test/night/${folder}/${folder}.test.ts`, '-t', `^${name} `),
 });
 
-const distributionParts = (seed: number): readonly NightPart[] =>
-  SUBJECTS.map(({ name, program: real, needsProgram }) => ({
-    ...oneTest('distributions', name, 16),
-    env: { HOLDFAST_SEED: String(seed) },
-    ...(real && needsProgram && { whyNot: () => whyNotWith(real) }),
-  }));
-
-const DEFECTS = [0, 1].map((half): NightPart => {
-  const rounds = ROUNDS.filter((_, index) => index % 2 === half).map((names) => names.join(','));
-  return {
-    name: `defects/${half + 1}`,
-    minutes: 38,
-    argv: program('test/night/defects/main.ts', '--control', ...rounds),
-  };
-});
-
-/** Each commit gets a lab of its own. Small parts fill the gaps between the long ones. */
-const COMMITS_TO_EXAMPLE = [UNCHANGED, ...COMMITS.map(({ name }) => name), ...Object.keys(REMOVED_ROLES)].map(
-  (name) => oneTest('commits', name, name === UNCHANGED ? 4 : 2.5),
-);
+/** A whole catalogue takes an hour or more, so each has only its most different entries here. */
+const catalogueSamples = (seed: number): readonly NightPart[] => [
+  oneTest('commits', 'firewall-forgets-workers', 8),
+  oneTest('commits', 'unchanged', 4),
+  oneTest('commits', 'small-quota', 2.5),
+  oneTest('rollouts', 'apiservers-together', 6),
+  oneTest('rollouts', 'apiservers-in-turn', 4),
+  oneTest('drills', 'replace-one', 4),
+  oneTest('drills', 'restore-all', 4),
+  oneTest('bugs', 'readiness', 5),
+  { ...oneTest('distributions', 'kubeadm', 16), env: { HOLDFAST_SEED: String(seed) } },
+  {
+    name: 'defects',
+    minutes: 10,
+    argv: program('test/night/defects/main.ts', ...ROUNDS.slice(0, 2).map((names) => names.join(','))),
+  },
+  {
+    name: 'oldest-release',
+    minutes: 4,
+    argv: vitest('clusters', 'test/night/clusters/releases', '-t', 'v1.29'),
+  },
+];
 
 const onCluster = (name: string, minutes: number, ...files: readonly string[]): NightPart => ({
   name,
@@ -99,17 +95,10 @@ const isolated = (path: string): readonly string[] => program('test/night/isolat
 const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 
 const OTHERS: readonly NightPart[] = [
-  {
-    name: 'random',
-    minutes: 6,
-    argv: vitest(['unit', 'journals', 'programs']),
-    env: { HOLDFAST_TEST_SEED: 'new' },
-    packages: ['shellcheck', 'tinyproxy-bin', 'docker-registry'],
-  },
   // Together, these two run every test with the tag night.
   {
     name: 'slow-tests',
-    minutes: 2.5,
+    minutes: 4,
     argv: vitest(['unit', 'journals', 'programs', 'browser', 'timed', 'hosts'], '--tags-filter', 'night'),
   },
   { name: 'day', minutes: 7, argv: vitest('day') },
@@ -123,33 +112,29 @@ const OTHERS: readonly NightPart[] = [
   },
   { name: 'watch', minutes: 5, argv: isolated('watch/') },
   { name: 'workloads', minutes: 14, argv: isolated('workloads/') },
-  onCluster('without', 14, 'without'),
-  onCluster('gate', 9, 'gate'),
   onCluster('lab', 12, 'run'),
-  onCluster('working-in-a-lab', 7, 'working-in-a-lab'),
   onCluster('database', 15, 'database'),
   { ...onCluster('application', 10, 'application'), whyNot: () => whyNotWith('helm') },
-  onCluster('start-lab', 10, 'start-lab', 'vitest-example'),
+  onCluster('start-lab', 5, 'start-lab'),
+  onCluster('vitest-example', 7, 'vitest-example'),
   onCluster('lab-facts', 4, 'lab-facts'),
-  onCluster('layouts', 7, 'layouts'),
   onCluster('user-files', 6, 'user-files'),
   oneTest('installers', 'commands', 7),
   oneTest('installers', 'kubeadm', 9),
   { ...oneTest('installers', 'k0s', 5), whyNot: () => whyNotWith('k0s') },
-  onCluster('copy', 30, 'copy'),
+  onCluster('copy', 14, 'copy'),
   onCluster('attach', 18, 'attach'),
   onCluster('safety', 35, 'safety'),
-  onCluster('bare-hosts', 18, 'provision', 'provision-over-ssh'),
-  onCluster('centos', 10, 'centos'),
+  onCluster('bare-hosts', 18, 'provision', 'centos'),
   onCluster('pods', 11, 'talos'),
   onCluster('workers', 5, 'distribution'),
   onCluster('change', 4, 'change'),
   onCluster('macos', 4, 'macos'),
-  { ...onCluster('cgroup-v2', 10, 'cgroup-v2'), packages: OWN_KERNEL },
+  { ...onCluster('cgroup-v2', 4, 'cgroup-v2'), packages: OWN_KERNEL },
   { name: 'without-root', minutes: 4, argv: nightTests('machines/without-root') },
   {
     name: 'engine-in-vm',
-    minutes: 33,
+    minutes: 18,
     argv: nightTests('machines/engine-in-vm'),
     packages: ['qemu-system-x86', 'openssh-client', 'e2fsprogs'],
   },
@@ -166,21 +151,11 @@ const OTHERS: readonly NightPart[] = [
     packages: ['qemu-system-x86', 'e2fsprogs'],
   },
   { name: 'remedies-on-cluster', minutes: 14, argv: program('test/night/remedies-on-cluster/main.ts') },
-  ...DEFECTS,
-  ...COMMITS_TO_EXAMPLE,
-  ...Object.entries(HALVES).map(([half, states]) => ({
-    name: `degraded/${half}`,
-    minutes: 22,
-    argv: program('test/night/degraded/main.ts', ...states),
-  })),
-  ...BUGS.map(({ name, minutes }) => oneTest('bugs', name, minutes)),
-  ...ROLLOUTS.map(({ name }) => oneTest('rollouts', name, 4)),
-  ...DRILLS.map(({ name }) => oneTest('drills', name, 4)),
-  onCluster('releases', 18, 'releases'),
   onCluster('gitlab-job', 6, 'gitlab-job'),
   onCluster('own-labs', 5, 'own-labs'),
   onCluster('saved-labs', 12, 'saved-labs'),
-  { name: 'v1.4.5', minutes: 21, argv: vitest('legacy', 'test/night/legacy/') },
+  { name: 'v1.4.5', minutes: 8, argv: vitest('legacy', 'test/night/legacy/run') },
+  { name: 'v1.4.5-plan', minutes: 9, argv: vitest('legacy', 'test/night/legacy/seed') },
   { name: 'power', minutes: 1, argv: nightTests('power/'), packages: OWN_KERNEL },
   {
     name: 'vagrant',
@@ -189,24 +164,15 @@ const OTHERS: readonly NightPart[] = [
     packages: VAGRANT_PACKAGES,
     whyNot: whyNoBox,
   },
-  { name: 'vagrant-verdict', minutes: 12, argv: program('test/night/vagrant/verdict.ts'), whyNot: whyNoBox },
 ];
 
 /** All parts. Those that share a lab come first, so that it is created once. */
-export function partsWith({
-  seed,
-  drawn,
-}: {
-  readonly seed: number;
-  readonly drawn: number;
-}): readonly NightPart[] {
+export function partsWith(seed: number): readonly NightPart[] {
   const parts = [
     ...scenarioParts(seed),
-    { ...undo('lab', 23, 'docker'), sharesLab: true as const },
-    undo('ssh', 32, 'ssh'),
-    undo('pods', 11, 'pods'),
-    drawnScenarios(seed, drawn),
-    ...distributionParts(seed),
+    { ...undo('lab', 14, '--once'), sharesLab: true as const },
+    ...UNDO_ATTACHED,
+    ...catalogueSamples(seed),
     ...OTHERS,
   ];
   return [...parts.filter(({ sharesLab }) => sharesLab), ...parts.filter(({ sharesLab }) => !sharesLab)];

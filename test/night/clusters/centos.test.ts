@@ -19,6 +19,7 @@ import { makePlain } from './plain-debian.ts';
 const CONTEXT = fileURLToPath(new URL('like-centos', import.meta.url));
 const IMAGE = 'holdfast-test/like-centos';
 const [HOLDER, PLAIN, WORKER] = ['10-10-102-91.master', '10-10-102-92.master', '10-10-103-96.node'];
+const [WITHOUT_IMAGES, IMAGES] = ['10-10-103-97.node', 'ctr --namespace k8s.io images'];
 /** From now on, NetworkManager sets the host's address. */
 const HAND_OVER = `umask 077
 cat > /etc/NetworkManager/system-connections/lab.nmconnection << END
@@ -65,7 +66,9 @@ describe('bare hosts like CentOS', () => {
     bare = await makeBareHosts({ provider, runId, folder, user: 'root', progress: silentProgress });
     await Promise.all(bare.lab.hosts.map(({ name }) => shell(name, HAND_OVER)));
     await shell('observer', 'userdel tcpdump');
+    // One host gets all programs from holdfast, and another the images.
     await makePlain(bare.lab.host(PLAIN));
+    await shell(WITHOUT_IMAGES, `${IMAGES} rm --sync $(${IMAGES} ls -q)`);
     before = await takeBareFingerprint(bare.lab.hosts);
   });
 

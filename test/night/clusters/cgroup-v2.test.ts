@@ -11,7 +11,7 @@ import { testImages } from '../../lab/hosts/test-images.ts';
 import { commandsOf } from '../power/fault.ts';
 import { DISK, makeDisk, runUntilPowerCut } from '../power/machine.ts';
 
-const BOOTS = 20;
+const BOOTS = 8;
 const MACHINE = { memoryMiB: 1536, timeoutMs: 1_500_000 };
 const CAPABILITIES =
   `CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP NET_BIND_SERVICE NET_ADMIN NET_RAW

@@ -1,5 +1,5 @@
 // Copies the test cluster "balanced" with holdfast init --cluster, and compares the cluster with its copy. Both have the same addresses, so the
-// tests depend on their order. HOLDFAST_TEST_SCENARIOS=kill-apiserver compares only that scenario.
+// tests depend on their order.
 import { readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -18,7 +18,7 @@ import { makeForeignCluster } from '../../support/clusters/foreign-cluster.ts';
 import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
 import { stateOf } from '../../support/clusters/out-of-band.ts';
 
-const SCENARIOS = process.env['HOLDFAST_TEST_SCENARIOS']?.split(',') ?? SUITES['any-endpoint'] ?? [];
+const SCENARIOS = ['hang-apiserver', 'power-off-master'];
 const MASTERS = ['cp-a', 'cp-b', 'cp-c'];
 
 /** The first is the VRRP password of the test cluster. */

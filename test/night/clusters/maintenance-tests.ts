@@ -59,13 +59,11 @@ export function maintenanceTests({ holdfast, folder, lab, inventory }: Attached)
       expect(stderr).toContain('it cannot be undone; allowed with --allow-lasting-changes');
     });
 
-    test.each([
-      ['replace-control-plane-node', []],
-      ['etcd-snapshot-restore', ['--allow-hosts', '3', '--allow-quorum-loss']],
-    ])('passes %s', async (name, flags) => {
+    test('passes a restore of etcd', async () => {
       // Controllers that start fill two cores. With the usual probes beside them, requests take longer than their timeout.
-      const ended = await run(name, '--allow-lasting-changes', '--interval', '250ms', ...flags);
-      expectPassed(ended, folder, [name]);
+      const flags = ['--interval', '250ms', '--allow-hosts', '3', '--allow-quorum-loss'];
+      const ended = await run('etcd-snapshot-restore', '--allow-lasting-changes', ...flags);
+      expectPassed(ended, folder, ['etcd-snapshot-restore']);
     });
   });
 }

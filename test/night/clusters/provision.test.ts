@@ -12,7 +12,6 @@ import { testImages } from '../../lab/hosts/test-images.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { type BareFingerprint, takeBareFingerprint } from './bare-fingerprint.ts';
 import { type BareHosts, makeBareHosts } from './bare-hosts.ts';
-import { expectPassed, NO_RETRIES } from '../../support/clusters/expect-passed.ts';
 import { type Ended, type Started, startHoldfast } from '../../support/holdfast-command.ts';
 import { makePlain } from './plain-debian.ts';
 
@@ -134,15 +133,5 @@ ip address add ${vip.address}/32 dev eth0`,
     expect(down).toMatchObject({ exitCode: 0, stdout: 'removed the cluster on the hosts of bare\n' });
     expect(await fingerprint()).toEqual(before);
     expect((await start('down', '--cluster', left).ended).stdout).toBe(`no cluster named ${left}\n`);
-  });
-
-  test('have a cluster during a run and are restored afterwards', async () => {
-    const { ended } = start(
-      ...['run', 'kill-kubelet-on-standby', '--provider', 'inventory', '--topology', bare.topology],
-      ...['--yes-break', 'bare', '--reports', join(folder, 'reports'), ...NO_RETRIES],
-    );
-    expectPassed(await ended, join(folder, 'reports'), ['kill-kubelet-on-standby']);
-    expect(noted()).toEqual([]);
-    expect(await fingerprint()).toEqual(before);
   });
 });

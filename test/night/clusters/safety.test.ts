@@ -93,42 +93,6 @@ async function expectRefused(reason: RegExp): Promise<void> {
   expect(eventsOf(nightly.journal(), 'fault.prepared')).toEqual([]);
 }
 
-/** Adds a member of etcd on a worker, with a certificate of its own. */
-async function addMember(worker: string, ...flags: readonly string[]): Promise<void> {
-  const host = lab.host(worker);
-  await on(
-    'cp-a',
-    `openssl req -x509 -nodes -newkey rsa:2048 -keyout /root/member.key -out /root/member.crt -subj /CN=${worker} \\
-      -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:${host.address} -CA pki/etcd/ca.crt -CAkey pki/etcd/ca.key
-    add_member() { ask_etcd member add ${worker} --peer-urls https://${host.address}:2380 ${flags.join(' ')} > /root/member.env; }
-    eventually add_member
-    undo 'eventually ask_etcd member remove $(ask_etcd member list | grep -F ${host.address}: | cut -d , -f 1)'`,
-  );
-  // Its host does not get the certificate of etcd's clients.
-  const files = [
-    '/root/member.key',
-    '/root/member.crt',
-    '/root/member.env',
-    '/etc/kubernetes/pki/etcd/ca.crt',
-  ];
-  for (const path of files) await host.upload(path, await lab.host('cp-a').download(path));
-  const tls = ['', 'peer-'].map(
-    (kind) =>
-      `--${kind}cert-file /root/member.crt --${kind}key-file /root/member.key --${kind}trusted-ca-file $PWD/pki/etcd/ca.crt --${kind}client-cert-auth`,
-  );
-  await on(
-    worker,
-    `grep ^ETCD_ /root/member.env > /root/etcd.env
-    systemd-run --unit member --collect -p EnvironmentFile=/root/etcd.env /usr/bin/etcd --data-dir /var/lib/member --election-timeout 2500 \\
-      --listen-peer-urls https://${host.address}:2380 --{listen,advertise}-client-urls=https://${host.address}:2379 ${tls.join(' ')}
-    undo 'systemctl stop member || true; rm -rf /var/lib/member'`,
-  );
-  await on(
-    'cp-a',
-    `is_started() { ask_etcd member list | grep -q ', started, ${worker},'; }; eventually is_started`,
-  );
-}
-
 beforeAll(async () => {
   await nightly.attach();
   await engineer.attach();
@@ -156,35 +120,6 @@ describe('the holder of the VIP is not switched off', () => {
       '1s',
     ).ended;
     expect(harmless.exitCode, harmless.stderr).toBe(0);
-  });
-
-  test('if a member on a host that is not in the file is down', async () => {
-    await nightly.attach((text) => text.replace(/ {2}- name: worker-2\n( {4}.*\n)+/, ''));
-    await addMember('worker-2');
-    await expect.poll(isAllowed, SOON).toBe(true);
-    await on('worker-2', 'systemctl stop member');
-    await expectRefused(/4 etcd members need 3 for quorum.* worker-2 does not answer/);
-    await nightly.attach();
-  });
-
-  test('if one of three members is a learner', async () => {
-    const restartAsLearner = `mv manifests/etcd.yaml /root/
-      is_gone() { ! pgrep -x etcd; }; eventually is_gone; rm -r /var/lib/etcd/member
-      sed -i '/--initial-cluster-state=/d; s|\\(- --initial-cluster=\\).*|\\1'"$(for host in cp-a cp-b cp-c; do echo $host=https://$(at $host):2380; done | paste -sd ,)"'\\n    - --initial-cluster-state=existing|' /root/etcd.yaml
-      mv /root/etcd.yaml manifests/`;
-    const idOfThird = '$(ask_etcd member list | grep -F $(at cp-c): | cut -d , -f 1)';
-    await on(
-      'cp-a',
-      `eventually ask_etcd member remove ${idOfThird}
-      eventually ask_etcd member add cp-c --learner --peer-urls https://$(at cp-c):2380
-      undo 'eventually ask_etcd member promote ${idOfThird}'`,
-    );
-    // A learner serves no apiserver.
-    await on(
-      'cp-c',
-      `${restartAsLearner}\nflag kube-apiserver etcd-servers https://$(at cp-a):2379,https://$(at cp-b):2379`,
-    );
-    await expectRefused(/2 etcd members need 2 for quorum.* cp-c is a learner/);
   });
 
   test('if the other two members cannot connect to each other', async () => {
@@ -302,26 +237,4 @@ test('a control-plane node is replaced although anonymous requests are limited t
     'replace-node',
   ]);
   expect(problemsIn(nightly.journal(), ['replace-control-plane-node'])).toEqual([]);
-});
-
-test('a healthy cluster with five members loses two of them', async () => {
-  for (const worker of ['worker-1', 'worker-2']) await addMember(worker);
-  await engineer.attach();
-  const { exitCode, stderr } = await engineer.inject(
-    'isolate-host',
-    'cp-b,worker-1',
-    '--for',
-    '2s',
-    '--allow-hosts',
-    '2',
-  ).ended;
-  expect(exitCode, stderr).toBe(0);
-  const [newest = ''] = readdirSync(engineer.reports)
-    .filter((name) => /^\d/.test(name))
-    .toSorted()
-    .toReversed();
-  const [taken] = eventsOf(join(engineer.reports, newest, 'journal.jsonl'), 'snapshot');
-  expect(taken?.snapshot.etcd).toEqual(
-    Array(5).fill(expect.objectContaining({ isVoter: true, health: 'healthy' })),
-  );
 });

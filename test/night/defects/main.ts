@@ -1,5 +1,5 @@
-// The parts `defects/…` of the night; by itself: npx tsx test/night/defects/main.ts [name[,name]…] [--control] [--write]. Tries each defect of the
-// catalogue on the test cluster. --control first runs a scenario without any defect, as a run without names does. --write puts the rows into
+// The part `defects` of the night; by itself: npx tsx test/night/defects/main.ts [name[,name]…] [--write]. Tries each defect of the
+// catalogue on the test cluster. A run without names first runs a scenario without any defect. --write puts the rows into
 // results.md. Exit code 1 unless each is named, caught, and given as the cause.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -48,7 +48,7 @@ async function writeRows(rows: readonly string[]): Promise<void> {
 process.exitCode = await runLabProgram(() => {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
-    options: { control: { type: 'boolean' }, write: { type: 'boolean' } },
+    options: { write: { type: 'boolean' } },
   });
   const names = positionals.map((round) =>
     round.split(',').map((name) => requireKnownName(Object.keys(CATALOGUE), 'defect', name)),
@@ -65,8 +65,7 @@ process.exitCode = await runLabProgram(() => {
       await user.attach();
       await user.requireNoDefects();
       await withKubeconfig(cluster.lab, (flags) => user.requireNoDefects(flags));
-      if (values.control || names.length === 0)
-        await user.run('every-master-takes-over', '--allow-hosts', '2');
+      if (names.length === 0) await user.run('every-master-takes-over', '--allow-hosts', '2');
       const missed = user.journals.flatMap((journal) => problemsIn(journal, undefined));
       console.log(HEAD.join('\n'));
       for (const round of rounds) {

@@ -1,4 +1,4 @@
-// The part drawn of the night; by itself: npx tsx test/night/drawn/main.ts --seed n --count n. Runs random scenarios on healthy clusters,
+// npx tsx test/night/drawn/main.ts --seed n --count n. Runs random scenarios on healthy clusters,
 // and counts the usable verdicts. Every other scenario stays in reports/tests/drawn, with the journal of its run. Exit code 1 if there are too many.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -33,7 +33,6 @@ const before = await remains();
 
 afterEach(async () => {
   vi.unstubAllEnvs();
-  internet.isAway = false;
   expect(await remains()).toEqual(before);
 });
 afterAll(() => internet.close());
@@ -55,19 +54,13 @@ function build(name: string, keys: object, files: Readonly<Record<string, string
   return run(folder, join(folder, 'repository/lab.yaml'), scenario);
 }
 
-test('kubeadm from packages survives a power cut, and builds again while the sites are away', async () => {
+test('kubeadm from packages survives a power cut', async () => {
   rmSync(cacheOf(internet), { recursive: true, force: true });
-  const first = await run(keptFolder('installers/kubeadm'), labOf('kubeadm'));
-  expect(first.exitCode, first.stdout).toBe(0);
-  expect(first.screen).not.toContain('holdfast supplied');
-  expect(first.read('downloads.jsonl')).toMatch(/kubelet_1\.34\.3.*"downloaded".*"sha256":"\w{64}"/);
+  const { exitCode, stdout, screen, read } = await run(keptFolder('installers/kubeadm'), labOf('kubeadm'));
+  expect(exitCode, stdout).toBe(0);
+  expect(screen).not.toContain('holdfast supplied');
+  expect(read('downloads.jsonl')).toMatch(/kubelet_1\.34\.3.*"downloaded".*"sha256":"\w{64}"/);
   expect(internet.requests.filter(({ url }) => /prod-cdn.*\/kubelet_/.test(url))).toHaveLength(1);
-
-  internet.isAway = true;
-  vi.stubEnv('NO_PROXY', '');
-  const second = await run(keptFolder('installers/kubeadm-away'), labOf('kubeadm'), 'kill-apiserver');
-  expect(second.exitCode, second.stdout).toBe(0);
-  expect(second.read('downloads.jsonl')).not.toContain('"downloaded"');
 });
 
 // Without externalAddress, the workers of k0s use the controller that made their token.

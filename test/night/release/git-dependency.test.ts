@@ -19,7 +19,7 @@ const COMMIT = `
 const folder = await mkdtemp(join(tmpdir(), 'holdfast-git-'));
 afterAll(() => rm(folder, { recursive: true }));
 
-test('npm install git+file://… gives a working command', async () => {
+test('npm install git+file://… gives a command that runs a lab', async () => {
   const [repository, project] = [
     await mkdtemp(join(folder, 'repository-')),
     await mkdtemp(join(folder, 'project-')),
@@ -39,4 +39,16 @@ test('npm install git+file://… gives a working command', async () => {
   expect(linted.said).toMatch(/^reference: /);
   // The reference design has weaknesses.
   expect(linted.code).toBe(1);
+  const ran = run(
+    'npx',
+    '--no-install',
+    'holdfast',
+    'run',
+    'kill-apiserver',
+    '--topology',
+    'single',
+    '--retries',
+    '0',
+  );
+  expect(ran.code, ran.said).toBe(0);
 });

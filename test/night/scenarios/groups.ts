@@ -31,11 +31,23 @@ const BEHIND_BALANCER = [
   'every-standby-takes-over',
 ];
 
+/** Kinds of failure that the suite quick leaves out. */
+const CORE = [
+  'hang-apiserver-on-vip-holder',
+  'stop-keepalived-on-vip-holder',
+  'kill-controller-manager-leader',
+  'partition-masters',
+  'power-off-node1',
+  'cold-boot-cluster',
+  'etcd-leader-down',
+];
+
 export const GROUPS: readonly Group[] = [
+  { name: 'core', scenarios: CORE, minutes: 5, sharesLab: true },
   {
     name: 'nightly',
-    scenarios: suite('nightly').filter((name) => !BEHIND_BALANCER.includes(name)),
-    minutes: 38,
+    scenarios: suite('nightly').filter((name) => ![...CORE, ...BEHIND_BALANCER].includes(name)),
+    minutes: 30,
     sharesLab: true,
   },
   { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 5 },
@@ -58,7 +70,7 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'no-vip',
     scenarios: ['power-off-endpoint-host'],
-    topology: `${import.meta.dirname}/layouts/no-vip.yaml`,
+    topology: `${import.meta.dirname}/no-vip.yaml`,
     accept: weakness('endpoint-on-one-host', ['power-off-endpoint-host'], 'repair', 'the design has no VIP'),
     minutes: 3,
   },
@@ -66,29 +78,3 @@ export const GROUPS: readonly Group[] = [
   upgrade('upgrade-after-moving-vip', 6),
   upgrade('upgrade-interrupted', 8),
 ];
-
-/** The fixed regressions of every night: kinds of failure that the suite quick leaves out. */
-export const CORE: Group = {
-  name: 'core',
-  scenarios: [
-    'hang-apiserver-on-vip-holder',
-    'stop-keepalived-on-vip-holder',
-    'kill-controller-manager-leader',
-    'partition-masters',
-    'power-off-node1',
-    'cold-boot-cluster',
-    'etcd-leader-down',
-  ],
-  minutes: 8,
-  sharesLab: true,
-};
-
-/** The suite adapts itself to each of these layouts. */
-const NIGHTLY_ON_LAYOUTS: readonly Group[] = [
-  { name: 'nightly-kubeadm', topology: 'kubeadm', minutes: 42 },
-  { name: 'nightly-compact', topology: `${import.meta.dirname}/layouts/compact.yaml`, minutes: 34 },
-  { name: 'nightly-balancers', topology: `${import.meta.dirname}/layouts/balancers.yaml`, minutes: 36 },
-].map((group) => ({ ...group, scenarios: ['nightly'] }));
-
-/** With the groups that repeat scenarios of others. */
-export const ALL_GROUPS: readonly Group[] = [CORE, ...GROUPS, ...NIGHTLY_ON_LAYOUTS];

@@ -6,7 +6,7 @@ import { unknownNameError } from '../../../harness/util/suggest.ts';
 import { pluralize } from '../../../harness/util/text.ts';
 import { runProgram } from '../../support/program.ts';
 import { examine, type Examined } from '../../support/verdicts.ts';
-import { ALL_GROUPS } from './groups.ts';
+import { GROUPS } from './groups.ts';
 import { runGroup } from './run-group.ts';
 
 function summaryOf(examined: readonly Examined[]): string {
@@ -24,12 +24,12 @@ function summaryOf(examined: readonly Examined[]): string {
 
 await runProgram(async (watching) => {
   const [name = '', seed] = process.argv.slice(2);
-  const group = ALL_GROUPS.find((one) => one.name === name);
+  const group = GROUPS.find((one) => one.name === name);
   if (!group)
     throw unknownNameError(
       'group',
       name,
-      ALL_GROUPS.map((one) => one.name),
+      GROUPS.map((one) => one.name),
     );
   const { folder, failure, result } = await runGroup(
     group,

@@ -3,7 +3,7 @@
 // Tests that every fault is undone however the harness ends: faults × {normal, exception in the body, SIGINT, SIGTERM, SIGKILL,
 // SIGKILL + reboot of the host}, on a real lab. With --over ssh and --over pods it uses a cluster that holdfast did not build, and also
 // tests a lost network; --way management reaches the hosts over a separate network instead of the cluster's own. With --once, each fault
-// gets only the ending that endings.ts gives it, and is left out if that is over another transport. Prints a Markdown table;
+// gets only the ending that endings.ts gives it. Prints a Markdown table;
 // with --json the result, and the table on stderr. Exit code 1 when a cell is not clean or a fault has no row.
 import { parseArgs } from 'node:util';
 import { healLeftovers } from '../../../harness/run/healing/leftovers.ts';
@@ -110,12 +110,7 @@ function rowsOf(
   }
   if (column !== undefined)
     throw new UsageError('--once chooses the endings and cannot be combined with --column');
-  const rows = subjects.flatMap((subject) => {
-    const ending = endingOf(subject, over);
-    return ending ? [{ subject, columns: [ending] }] : [];
-  });
-  if (rows.length > 0) return rows;
-  throw new UsageError(`--once: none of these faults has an ending over ${over}; change --over or --only`);
+  return subjects.map((subject) => ({ subject, columns: [endingOf(subject)] }));
 }
 
 function requireColumn(typed: string, columns: readonly Column[]): Column {

@@ -9,11 +9,11 @@ import { CAUSES } from '../../../../harness/judge/verdict/causes/index.ts';
 import { SUBJECTS } from '../../../night/distributions/clusters.ts';
 import { DESIGNS } from '../../../night/drawn/designs.ts';
 import { ROOT } from '../../../support/manual.ts';
-import { ALL_GROUPS, GROUPS } from '../../../night/scenarios/groups.ts';
+import { GROUPS } from '../../../night/scenarios/groups.ts';
 import { NIGHT, partsWith } from '../../../night/parts.ts';
 import { chosen } from '../../../runner/stages.ts';
 
-const PARTS = partsWith({ seed: 1, drawn: 5 });
+const PARTS = partsWith(1);
 
 test('every scenario is in one group', () => {
   expect(GROUPS.flatMap(({ scenarios }) => scenarios).toSorted()).toEqual(builtInScenarioNames().toSorted());
@@ -36,7 +36,7 @@ test('the parts of the night exist, and are planned for at most 90 minutes', () 
 });
 
 test('the accepted weaknesses name causes and scenarios that exist', () => {
-  const clusters = [...SUBJECTS, ...ALL_GROUPS];
+  const clusters = [...SUBJECTS, ...GROUPS];
   const causes = [
     ...clusters.flatMap(({ accept = [] }) => accept.map(({ cause }) => cause)),
     ...DESIGNS.flatMap(({ weaknesses }) => weaknesses.map(({ cause }) => cause)),

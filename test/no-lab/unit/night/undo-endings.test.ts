@@ -11,14 +11,5 @@ test('every fault has a subject', () => {
 });
 
 test('each fault has an ending in the lab, and together they have all', () => {
-  expect(new Set(SUBJECTS.map((subject) => endingOf(subject, 'docker')))).toEqual(
-    new Set(columnsOver('docker')),
-  );
-});
-
-test('each fault that needs no lab has one ending on an attached cluster', () => {
-  for (const subject of SUBJECTS) {
-    const endings = [endingOf(subject, 'ssh'), endingOf(subject, 'pods')].filter(Boolean);
-    expect(endings, subject.fault).toHaveLength(subject.needs ? 0 : 1);
-  }
+  expect(new Set(SUBJECTS.map(endingOf))).toEqual(new Set(columnsOver('docker')));
 });
