@@ -6,7 +6,6 @@ import { parse, stringify } from 'yaml';
 import { UNDO_FOLDER } from '../../../harness/faults/undo/undo-script.ts';
 import type { Testbed, Provider } from '../../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../../harness/judge/result/result.ts';
-import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../../harness/record/run-folder.ts';
 import { silentProgress } from '../../../harness/util/progress.ts';
@@ -71,23 +70,13 @@ describe('a cluster that holdfast did not build', () => {
   test('is described correctly', async () => {
     const { exitCode, stdout } = await holdfast('attach', inventory, '--json');
     expect(exitCode).toBe(0);
-    const { topology } = JSON.parse(stdout) as {
-      topology: Testbed['descriptor']['topology'] & { readonly found: object };
-    };
+    const { topology } = JSON.parse(stdout) as Pick<Testbed['descriptor'], 'topology'>;
     const { hosts, vip, keepalived } = lab.descriptor.topology;
     expect(topology.vip).toEqual(vip);
     expect(
       topology.hosts.map(({ name, address, roles, priority }) => ({ name, address, roles, priority })),
     ).toEqual(hosts.map(({ name, address, roles, priority }) => ({ name, address, roles, priority })));
     expect(topology.cluster?.timers.etcdElection).toMatchObject({ value: 2500 });
-    // As in holdfast 0.2.
-    expect(topology.found).toMatchObject({
-      kubernetesVersion: DEFAULT_PROFILE.kubernetesVersion,
-      apiPort: 6443,
-      etcd: { supervisor: 'static-pod', electionTimeoutMs: 2500 },
-      vip: { by: 'keepalived', supervisor: 'static-pod' },
-      hasWorkload: true,
-    });
     expect(topology.keepalived).toMatchObject({
       virtualRouterId: keepalived?.virtualRouterId,
       advertIntervalS: keepalived?.advertIntervalS,

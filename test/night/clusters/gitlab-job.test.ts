@@ -16,6 +16,7 @@ import { silentProgress } from '../../../harness/util/progress.ts';
 import { proxyEnvVariables } from '../../../harness/util/proxy.ts';
 import { expectPassed } from '../../support/clusters/expect-passed.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
+import { NODE_FILES } from '../../support/node-files.ts';
 import { packPackage } from '../../support/npm-package.ts';
 import { CHECKOUT, type Inputs, withInputs } from '../release/ci-services.ts';
 
@@ -52,7 +53,7 @@ async function startJobContainer(): Promise<string> {
   await container.start();
   const copy = (from: string, to: string): Promise<unknown> =>
     runLocal(['docker', 'cp', '--follow-link', from, `${container.id}:${to}`], { timeoutMs: 120_000 });
-  await copy(process.execPath, '/usr/local/bin/node');
+  for (const [from, to] of NODE_FILES) await copy(from, to);
   await copy(join(process.execPath, '../../lib/node_modules/npm'), '/usr/local/lib/npm');
   await copy(CERTIFICATES, '/certificates.crt');
   await copy(await packPackage(), '/holdfast.tgz');

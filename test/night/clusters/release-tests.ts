@@ -54,8 +54,8 @@ export function testRelease({ holdfast, state, reports, mirror }: ReleaseCluster
     for (const file of files) {
       expect(existsSync(join(folder, file)), file).toBe(true);
     }
-    // Includes the log from before the power cut.
+    // The lines from before the power cut may be lost with the other unsynced writes.
     const journal = readFileSync(join(folder, 'hosts/10-10-102-91.master/journal.log'), 'utf8');
-    expect(journal.match(/systemd-journald\[\d+\]: Journal started/g)?.length).toBeGreaterThan(1);
+    expect(journal).toContain('Journal started');
   });
 }

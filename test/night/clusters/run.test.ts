@@ -94,7 +94,8 @@ describe('a cluster that is up', () => {
     const [scenario] = readRun(journal).scenarios;
     const fault = scenario?.events.find((event) => event.type === 'fault.injected');
     const { lines = [], missing } = scenario?.logs ?? {};
-    expect(missing).toEqual([]);
+    // The holder has lost the unsynced ends of its logs.
+    expect(missing?.filter((reason) => !reason.startsWith('10-10-102-91.master, '))).toEqual([]);
     const during = lines.filter(({ atMs }) => fault && atMs > fault.fromMs && atMs < fault.fromMs + 10_000);
     const takeover = { host: '10-10-102-92.master', program: 'keepalived' };
     const text = expect.stringContaining('Entering MASTER STATE') as string;

@@ -42,7 +42,9 @@ interface Recording {
 
 function recording(cluster: Cluster, policy: SafetyPolicy): Recording {
   const events: JournalEvent[] = [];
-  const recorder = { append: (event: JournalEvent): void => void events.push(event) };
+  const recorder = {
+    append: (event: JournalEvent): void => void (event.type !== 'pods' && events.push(event)),
+  };
   const injections = new FaultInjector(cluster.testbed, recorder, createRunClock(clockOriginNow()), {
     policy,
     losesQuorum: true,

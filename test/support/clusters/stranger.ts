@@ -7,6 +7,7 @@ import { stringify } from 'yaml';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
 import { containerName } from '../../../harness/lab/providers/containers/labels.ts';
 import { ESBUILD_FOR_LINUX, likeMacOsScript, likeMacOsVariables } from '../like-macos.ts';
+import { NODE_FILES, NODE_IN_CONTAINER } from '../node-files.ts';
 import { installPackage } from '../npm-package.ts';
 import type { Ended } from '../holdfast-command.ts';
 
@@ -16,7 +17,6 @@ const FOLDER = `${HOME}/holdfast`;
 const KEY = `${HOME}/.ssh/id_ed25519`;
 const INVENTORY = `${HOME}/prod.yaml`;
 const HOLDFAST = 'node_modules/.bin/holdfast';
-const NODE = '/usr/local/bin/node';
 const MACOS = '/opt/macos';
 export const SUDOERS = '/etc/sudoers.d/holdfast';
 
@@ -38,8 +38,8 @@ export async function settleStranger(lab: Testbed, access: string): Promise<Stra
   const container = containerName(descriptor.runId, observer.name);
   await observer.run(['sh', '-euc', `useradd -m -s /bin/bash ${STRANGER}; mkdir -p ${FOLDER} ${HOME}/.ssh`]);
   await copyPackage(container);
-  // Debian's Node is too old, so this machine's is copied, which is a single file.
-  await promisify(execFile)('docker', ['cp', process.execPath, `${container}:${NODE}`]);
+  for (const [from, to] of NODE_FILES)
+    await promisify(execFile)('docker', ['cp', from, `${container}:${to}`]);
   await observer.run(['ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', KEY]);
   await observer.upload(INVENTORY, stringify(inventoryOf(lab)));
   await observer.run(['sh', '-euc', `cp /root/.ssh/known_hosts ${HOME}/.ssh/; chown -R ${STRANGER} ${HOME}`]);
@@ -59,7 +59,7 @@ export async function settleStranger(lab: Testbed, access: string): Promise<Stra
     report: async (file) => (await observer.download(`${FOLDER}/reports/latest/${file}`)).toString(),
     holdfast: (...args) => inContainer(container, [HOLDFAST, ...args]),
     onMacOs: async (...args) => {
-      await observer.run(['sh', '-euc', likeMacOsScript(MACOS, NODE)]);
+      await observer.run(['sh', '-euc', likeMacOsScript(MACOS, NODE_IN_CONTAINER)]);
       const variables = likeMacOsVariables(MACOS, `${FOLDER}/node_modules/${ESBUILD_FOR_LINUX}`);
       const words = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
       const ended = await inContainer(container, ['env', ...words, HOLDFAST, ...args]);
