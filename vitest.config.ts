@@ -80,7 +80,7 @@ const ON_HOSTS = {
 };
 /** Several clusters at once would only fight for the same cores. */
 const ON_CLUSTERS = { ...ON_HOSTS, fileParallelism: false, testTimeout: 1_800_000 };
-const CLUSTER_FOLDERS = 'test/night/{clusters,bugs,commits,distributions,drills,installers,rollouts}';
+const CLUSTER_FOLDERS = 'test/night/{clusters,bugs,commits,drills,installers,rollouts}';
 const WITH_PACKAGE = { ...ON_CLUSTERS, globalSetup: [...ON_HOSTS.globalSetup, 'test/runner/packed.ts'] };
 
 function project(

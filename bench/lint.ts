@@ -3,7 +3,7 @@ import { runLabProgram } from '../test/fixtures/lab-program.ts';
 import type { Testbed } from '../harness/hosts/provider.ts';
 import { HoldfastError } from '../harness/util/errors.ts';
 import { makeForeignCluster } from '../test/support/clusters/foreign-cluster.ts';
-import { User } from '../test/night/distributions/as-a-user.ts';
+import { User } from '../test/support/clusters/as-a-user.ts';
 import { runScript } from '../test/night/defects/trial.ts';
 import { keptFolder } from '../test/support/kept-folder.ts';
 

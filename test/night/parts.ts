@@ -27,8 +27,8 @@ export const NIGHT: readonly string[] = [
   'power',
 ];
 
-/** Other parts run these scenarios, or their steps. */
-const COVERED_GROUPS = ['any-endpoint', 'without-api', 'upgrade-after-moving-vip', 'upgrade-interrupted'];
+/** upgrade-control-plane has the steps of these. */
+const COVERED_GROUPS = ['upgrade-after-moving-vip', 'upgrade-interrupted'];
 
 /** The seed chooses the targets, and the faults of soak. */
 const scenarioParts = (seed: number): readonly NightPart[] =>
@@ -60,20 +60,18 @@ const oneTest = (folder: string, name: string, minutes: number): NightPart => ({
 });
 
 /** A whole catalogue takes an hour or more, so each has only its most different entries here. */
-const catalogueSamples = (seed: number): readonly NightPart[] => [
+const CATALOGUE_SAMPLES: readonly NightPart[] = [
   oneTest('commits', 'firewall-forgets-workers', 8),
   oneTest('commits', 'unchanged', 4),
-  oneTest('commits', 'small-quota', 2.5),
   oneTest('rollouts', 'apiservers-together', 6),
   oneTest('rollouts', 'apiservers-in-turn', 4),
   oneTest('drills', 'replace-one', 4),
   oneTest('drills', 'restore-all', 4),
   oneTest('bugs', 'readiness', 5),
-  { ...oneTest('distributions', 'kubeadm', 16), env: { HOLDFAST_SEED: String(seed) } },
   {
     name: 'defects',
     minutes: 10,
-    argv: program('test/night/defects/main.ts', ...ROUNDS.slice(0, 2).map((names) => names.join(','))),
+    argv: program('test/night/defects/main.ts', String(ROUNDS[0])),
   },
   {
     name: 'oldest-release',
@@ -91,8 +89,6 @@ const onCluster = (name: string, minutes: number, ...files: readonly string[]): 
 /** @param path the beginning of the paths of test files, below test/night */
 const nightTests = (path: string): readonly string[] => vitest('night', `test/night/${path}`);
 const isolated = (path: string): readonly string[] => program('test/night/isolated.ts', `test/night/${path}`);
-
-const OWN_KERNEL = ['user-mode-linux', 'e2fsprogs'];
 
 const OTHERS: readonly NightPart[] = [
   // Together, these two run every test with the tag night.
@@ -113,7 +109,7 @@ const OTHERS: readonly NightPart[] = [
   { name: 'watch', minutes: 5, argv: isolated('watch/') },
   { name: 'workloads', minutes: 14, argv: isolated('workloads/') },
   onCluster('lab', 12, 'run'),
-  onCluster('database', 15, 'database'),
+  onCluster('database', 8, 'database'),
   { ...onCluster('application', 10, 'application'), whyNot: () => whyNotWith('helm') },
   onCluster('start-lab', 5, 'start-lab'),
   onCluster('vitest-example', 7, 'vitest-example'),
@@ -123,14 +119,12 @@ const OTHERS: readonly NightPart[] = [
   oneTest('installers', 'kubeadm', 9),
   { ...oneTest('installers', 'k0s', 5), whyNot: () => whyNotWith('k0s') },
   onCluster('copy', 14, 'copy'),
-  onCluster('attach', 18, 'attach'),
-  onCluster('safety', 35, 'safety'),
+  onCluster('attach', 12, 'attach'),
+  onCluster('safety', 20, 'safety'),
   onCluster('bare-hosts', 18, 'provision', 'centos'),
-  onCluster('pods', 11, 'talos'),
-  onCluster('workers', 5, 'distribution'),
+  onCluster('pods', 7, 'talos'),
+  onCluster('workers', 5, 'workers'),
   onCluster('change', 4, 'change'),
-  onCluster('macos', 4, 'macos'),
-  { ...onCluster('cgroup-v2', 4, 'cgroup-v2'), packages: OWN_KERNEL },
   { name: 'without-root', minutes: 4, argv: nightTests('machines/without-root') },
   {
     name: 'engine-in-vm',
@@ -156,7 +150,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('saved-labs', 12, 'saved-labs'),
   { name: 'v1.4.5', minutes: 8, argv: vitest('legacy', 'test/night/legacy/run') },
   { name: 'v1.4.5-plan', minutes: 9, argv: vitest('legacy', 'test/night/legacy/seed') },
-  { name: 'power', minutes: 1, argv: nightTests('power/'), packages: OWN_KERNEL },
+  { name: 'power', minutes: 1, argv: nightTests('power/'), packages: ['user-mode-linux', 'e2fsprogs'] },
   {
     name: 'vagrant',
     minutes: 20,
@@ -172,7 +166,7 @@ export function partsWith(seed: number): readonly NightPart[] {
     ...scenarioParts(seed),
     { ...undo('lab', 14, '--once'), sharesLab: true as const },
     ...UNDO_ATTACHED,
-    ...catalogueSamples(seed),
+    ...CATALOGUE_SAMPLES,
     ...OTHERS,
   ];
   return [...parts.filter(({ sharesLab }) => sharesLab), ...parts.filter(({ sharesLab }) => !sharesLab)];

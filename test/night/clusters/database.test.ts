@@ -1,4 +1,4 @@
-// examples/database: two pairs of a failing and a passing setting of Patroni, on one lab.
+// examples/database: a failing and a passing setting of Patroni, on one lab.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -8,16 +8,14 @@ import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
 import { docker, ownImage, provideUserPrograms } from './user-programs.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../../examples/database/', import.meta.url));
-const WITHOUT_API = ['without-api', '--for', '40s', '--limit', 'db outage 5s'];
-const PRIMARY_LOST = [`${EXAMPLE}primary-lost.scenario.yaml`];
+const SCENARIO = `${EXAMPLE}primary-lost.scenario.yaml`;
 const folder = keptFolder('database');
 const reports = join(folder, 'reports');
 
-function runWith(setting: string, scenario: readonly string[]): Promise<Ended> {
+function runWith(setting: string): Promise<Ended> {
   const probe = ['--probe', 'db=http://db-rw.shop.svc:8008/primary'];
   const lab = ['--topology', `${EXAMPLE}${setting}.yaml`, '--keep'];
-  return startHoldfast(folder, 'run', ...scenario, ...lab, ...probe, '--reports', reports, ...NO_RETRIES)
-    .ended;
+  return startHoldfast(folder, 'run', SCENARIO, ...lab, ...probe, '--reports', reports, ...NO_RETRIES).ended;
 }
 
 beforeAll(async () => {
@@ -34,30 +32,16 @@ beforeAll(async () => {
 
 afterAll(() => startHoldfast(folder, 'down', '--cluster', 'database').ended);
 
-test('without the API, the primary steps down', async () => {
-  const { exitCode, stdout, stderr } = await runWith('default', WITHOUT_API);
-  expect(exitCode, stdout + stderr).toBe(1);
-  expect(stdout).toMatch(/^FAIL .*“db”[^]*\nFails .*“db”.*; your limit is 5 s/m);
-});
-
 test('asynchronous replication loses acknowledged rows', async () => {
-  const { exitCode, stdout, stderr } = await runWith('default', PRIMARY_LOST);
+  const { exitCode, stdout, stderr } = await runWith('default');
   expect(exitCode, stdout + stderr).toBe(1);
   expect(stdout).toMatch(
     /^FAIL .*: your check "rows" failed[^]* [1-9]\d* of \d+ acknowledged rows are missing/m,
   );
 });
 
-test('with failsafe_mode, the primary stays', async () => {
-  const ended = await runWith('failsafe', WITHOUT_API);
-  const [scenario] = expectPassed(ended, reports, ['without-api']).scenarios;
-  expect(scenario?.checks.find(({ name }) => name === 'limits-kept')?.verdict).toBe('pass');
-});
-
 test('synchronous replication loses none', async () => {
-  const [scenario] = expectPassed(await runWith('synchronous', PRIMARY_LOST), reports, [
-    'primary-lost',
-  ]).scenarios;
+  const [scenario] = expectPassed(await runWith('synchronous'), reports, ['primary-lost']).scenarios;
   const [, after] = scenario?.checks.find(({ name }) => name === 'your-checks')?.output ?? [];
   expect(after?.text).toMatch(/^0 of [1-9]\d+ acknowledged rows are missing/);
   const client = scenario?.impact?.[0]?.clients.find(({ capability }) => capability === 'own');

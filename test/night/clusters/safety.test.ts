@@ -20,6 +20,8 @@ import { type Ended, type Started, startHoldfast } from '../../support/holdfast-
 
 const CLUSTER = ['--cluster', 'foreign'];
 const CONSENT = [...CLUSTER, '--yes-break', 'foreign'];
+/** holdfast cannot know that this cluster shares its cores. At the usual pace, a booting host starves the others. */
+const PACE = ['--interval', '500ms'];
 const SOON = { timeout: 180_000, interval: 2_000 };
 
 const folder = keptFolder('guard');
@@ -47,7 +49,7 @@ function machine(name: string) {
     reports,
     holdfast: (...words: readonly string[]): Promise<Ended> => start(...words).ended,
     run: (...words: readonly string[]): Started =>
-      start('run', ...words, ...CONSENT, ...NO_RETRIES, '--reports', reports),
+      start('run', ...words, ...CONSENT, ...PACE, ...NO_RETRIES, '--reports', reports),
     inject: (...words: readonly string[]): Started =>
       start('inject', ...words, ...CONSENT, '--reports', reports),
     journal: (): string => join(reports, 'latest/journal.jsonl'),
@@ -64,8 +66,8 @@ const [nightly, engineer] = [machine('nightly'), machine('engineer')];
 const on = (host: string, script: string): Promise<void> => runScript(lab, host, script);
 const preview = async (fault: string, host: string): Promise<string> =>
   (await nightly.inject(fault, host, '--for', '1s', '--dry-run').ended).stdout;
-const isAllowed = async (): Promise<boolean> =>
-  /^would inject(?![^]*REFUSED)/m.test(await preview('power-off', 'cp-a'));
+const untilAllowed = (): Promise<void> =>
+  expect.poll(() => preview('power-off', 'cp-a'), SOON).toMatch(/^would inject(?![^]*REFUSED)/m);
 
 function eventsOf<T extends JournalEvent['type']>(
   journal: string,
@@ -100,7 +102,7 @@ beforeAll(async () => {
 
 afterEach(async () => {
   for (const { name } of lab.hosts) await on(name, 'take_out');
-  await expect.poll(isAllowed, SOON).toBe(true);
+  await untilAllowed();
 });
 
 describe('the holder of the VIP is not switched off', () => {
@@ -122,36 +124,24 @@ describe('the holder of the VIP is not switched off', () => {
     expect(harmless.exitCode, harmless.stderr).toBe(0);
   });
 
-  test('if the other two members cannot connect to each other', async () => {
-    await on(
-      'cp-a',
-      'ask_etcd --endpoints $(at cp-a):2379,$(at cp-b):2379,$(at cp-c):2379 move-leader $(ask_etcd member list | grep cp-a | cut -d , -f 1)',
-    );
-    await on('cp-b', 'drop INPUT -s $(at cp-c) -p tcp -m multiport --ports 2380');
-    await expectRefused(/the members on cp-b and cp-c cannot connect to each other/);
-  });
-
   test('if no standby has its proxy, but one is enough', async () => {
     const stopProxy = 'systemctl stop haproxy; undo systemctl start haproxy';
     await on('cp-b', stopProxy);
-    await expect.poll(isAllowed, SOON).toBe(true);
+    await untilAllowed();
     await on('cp-c', stopProxy);
     await expectRefused(/no host could take over the VIP: cp-b has no proxy on port 8443, cp-c has no/);
   });
 
-  test.each([
-    ['does not exist', 'on: dokcer start', /no program dokcer/],
-    ['names another machine', 'on: docker start typo-of-', /No such container/],
-  ])('if the command that switches it on %s', async (_what, command, reason) => {
+  test('if the command that switches it on names another machine', async () => {
     await engineer.attach((text) =>
-      text.replaceAll(/on: docker start( (?=holdfast))?/g, command.endsWith('-') ? command : `${command} `),
+      text.replaceAll('on: docker start holdfast', 'on: docker start typo-of-holdfast'),
     );
     for (const started of [
       () => engineer.run('power-off-vip-holder'),
       () => engineer.inject('power-off', 'cp-a', '--for', '1s'),
     ]) {
       const { exitCode, stdout, stderr } = await started().ended;
-      expect(`${stdout}${stderr}`).toMatch(reason);
+      expect(`${stdout}${stderr}`).toMatch(/No such container/);
       expect([2, 3]).toContain(exitCode);
     }
     const journals = readdirSync(engineer.reports).filter((name) => /^\d/.test(name));

@@ -9,7 +9,7 @@ import { runLabProgram } from '../../fixtures/lab-program.ts';
 import { HoldfastError } from '../../../harness/util/errors.ts';
 import { requireKnownName } from '../../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../../support/clusters/foreign-cluster.ts';
-import { User } from '../distributions/as-a-user.ts';
+import { User } from '../../support/clusters/as-a-user.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { problemsIn } from '../../support/verdicts.ts';
 import { CATALOGUE, ROUNDS } from './catalogue.ts';

@@ -6,7 +6,7 @@ import { parseArgs, promisify } from 'node:util';
 import { runLabProgram } from '../../fixtures/lab-program.ts';
 import { requireKnownName } from '../../../harness/util/suggest.ts';
 import { makeForeignCluster } from '../../support/clusters/foreign-cluster.ts';
-import { User } from '../distributions/as-a-user.ts';
+import { User } from '../../support/clusters/as-a-user.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { CATALOGUE, ROUNDS } from './catalogue.ts';
 import { addExtensions, awaitCalm, runScript, withKubeconfig } from './trial.ts';

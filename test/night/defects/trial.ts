@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
 import type { Verdict } from '../../../harness/judge/result/verdict.ts';
 import { throughProxy } from '../clusters/pod-access.ts';
-import type { User } from '../distributions/as-a-user.ts';
+import type { User } from '../../support/clusters/as-a-user.ts';
 import type { CatalogueEntry } from './entry.ts';
 
 const HELPERS = readFileSync(new URL('helpers.sh', import.meta.url), 'utf8');

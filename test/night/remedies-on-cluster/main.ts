@@ -6,7 +6,7 @@ import type { LintFinding } from '../../../harness/domain/finding.ts';
 import { HoldfastError } from '../../../harness/util/errors.ts';
 import { makeForeignCluster } from '../../support/clusters/foreign-cluster.ts';
 import { awaitCalm, runScript } from '../defects/trial.ts';
-import { User } from '../distributions/as-a-user.ts';
+import { User } from '../../support/clusters/as-a-user.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { problemsIn } from '../../support/verdicts.ts';
 import { CAUSE_REMEDIES, RESTART } from './causes.ts';

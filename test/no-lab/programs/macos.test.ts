@@ -1,4 +1,4 @@
-// Commands that need no cluster, on macOS or its stand-in. test/night/clusters/macos.test.ts has the others.
+// Commands that need no cluster, on macOS or its stand-in.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

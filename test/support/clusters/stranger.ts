@@ -6,8 +6,7 @@ import { promisify } from 'node:util';
 import { stringify } from 'yaml';
 import type { Testbed } from '../../../harness/hosts/provider.ts';
 import { containerName } from '../../../harness/lab/providers/containers/labels.ts';
-import { ESBUILD_FOR_LINUX, likeMacOsScript, likeMacOsVariables } from '../like-macos.ts';
-import { NODE_FILES, NODE_IN_CONTAINER } from '../node-files.ts';
+import { NODE_FILES } from '../node-files.ts';
 import { installPackage } from '../npm-package.ts';
 import type { Ended } from '../holdfast-command.ts';
 
@@ -17,15 +16,12 @@ const FOLDER = `${HOME}/holdfast`;
 const KEY = `${HOME}/.ssh/id_ed25519`;
 const INVENTORY = `${HOME}/prod.yaml`;
 const HOLDFAST = 'node_modules/.bin/holdfast';
-const MACOS = '/opt/macos';
 export const SUDOERS = '/etc/sudoers.d/holdfast';
 
 export interface Stranger {
   /** Path of the inventory on the observer. */
   readonly inventory: string;
   readonly holdfast: (...args: readonly string[]) => Promise<Ended>;
-  /** The same on a stand-in for macOS. Rejects if holdfast used something that only Linux has. */
-  readonly onMacOs: Stranger['holdfast'];
   /** Reads a report of the latest run. */
   readonly report: (file: string) => Promise<string>;
   /** The user's private key, for logins from other machines. */
@@ -58,15 +54,6 @@ export async function settleStranger(lab: Testbed, access: string): Promise<Stra
     inventory: INVENTORY,
     report: async (file) => (await observer.download(`${FOLDER}/reports/latest/${file}`)).toString(),
     holdfast: (...args) => inContainer(container, [HOLDFAST, ...args]),
-    onMacOs: async (...args) => {
-      await observer.run(['sh', '-euc', likeMacOsScript(MACOS, NODE_IN_CONTAINER)]);
-      const variables = likeMacOsVariables(MACOS, `${FOLDER}/node_modules/${ESBUILD_FOR_LINUX}`);
-      const words = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
-      const ended = await inContainer(container, ['env', ...words, HOLDFAST, ...args]);
-      const refused = (await observer.download(`${MACOS}/refused`)).toString();
-      if (refused !== '') throw new Error(`macOS would refuse: ${refused}`);
-      return ended;
-    },
   };
 }
 

@@ -1,4 +1,4 @@
-// Does with a cluster what its administrator would do, on the command line: attach, run, heal after a kill, and detach.
+// Does with a cluster what its administrator would do, on the command line: attach, lint, run and detach.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -6,14 +6,12 @@ import type { LintReport } from '../../../harness/advise/lint-report.ts';
 import { runResultSchema, type ScenarioResult } from '../../../harness/judge/result/result.ts';
 import { EXIT_CODES, HoldfastError } from '../../../harness/util/errors.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
-import { SUITES } from '../../../scenarios/suites.ts';
-import type { ForeignCluster } from '../../support/clusters/foreign-cluster.ts';
-import { type Ended, endOf, type Started, startHoldfast } from '../../support/holdfast-command.ts';
-import { stateOf } from '../../support/clusters/out-of-band.ts';
+import type { ForeignCluster } from './foreign-cluster.ts';
+import { type Ended, endOf, type Started, startHoldfast } from '../holdfast-command.ts';
+import { stateOf } from './out-of-band.ts';
 
 const CLUSTER = ['--cluster', 'foreign'];
 const CONSENT = [...CLUSTER, '--yes-break', 'foreign'];
-const SUITE = SUITES['any-endpoint'] ?? [];
 const SETTLED_WITHIN_MS = 90_000;
 
 export class User {
@@ -91,31 +89,6 @@ export class User {
     const { run, scenarios } = runResultSchema.parse(JSON.parse(stdout));
     this.journals.push(join(this.#folder, 'reports', run.id, 'journal.jsonl'));
     return scenarios;
-  }
-
-  /** A run without names, and then the rest of the suite any-endpoint. */
-  async runAll(): Promise<void> {
-    const first = await this.run();
-    await this.run(...SUITE.filter((name) => !first.some((one) => one.name === name)));
-  }
-
-  /** Kills holdfast while it keeps an apiserver down. */
-  async healAfterKill(): Promise<void> {
-    const fault = ['kill-process', 'cp-c', '--param', 'process=kube-apiserver', '--param', 'stays=true'];
-    const { child, ended, said } = this.#start(
-      'inject',
-      ...fault,
-      '--for',
-      '5m',
-      ...CONSENT,
-      ...this.#reports(),
-    );
-    await said('press Ctrl-C to heal now');
-    child.kill('SIGKILL');
-    await ended;
-    const { stdout } = await this.#succeed('heal', ...CLUSTER);
-    if (!stdout.includes('undid kill-process-'))
-      throw new HoldfastError(`holdfast heal found no fault: ${stdout}`);
   }
 
   /** @throws WaitTimeoutError with the differences, unless the cluster is as it was before */

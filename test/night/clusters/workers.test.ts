@@ -1,4 +1,4 @@
-// Uses holdfast on the stand-in for MicroK8s, whose workers have a load balancer of their own. test/night/distributions does so on all.
+// Uses holdfast on the stand-in for MicroK8s, whose workers have a load balancer of their own.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import type { Provider } from '../../../harness/hosts/provider.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../../harness/record/run-folder.ts';
 import { silentProgress } from '../../../harness/util/progress.ts';
-import { User } from '../distributions/as-a-user.ts';
+import { User } from '../../support/clusters/as-a-user.ts';
 import { testImages } from '../../lab/hosts/test-images.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
 import { problemsIn } from '../../support/verdicts.ts';
