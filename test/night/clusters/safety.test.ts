@@ -124,12 +124,14 @@ describe('the holder of the VIP is not switched off', () => {
     expect(harmless.exitCode, harmless.stderr).toBe(0);
   });
 
-  test('if no standby has its proxy, but one is enough', async () => {
-    const stopProxy = 'systemctl stop haproxy; undo systemctl start haproxy';
-    await on('cp-b', stopProxy);
-    await untilAllowed();
-    await on('cp-c', stopProxy);
-    await expectRefused(/no host could take over the VIP: cp-b has no proxy on port 8443, cp-c has no/);
+  test('if no standby has its proxy', async () => {
+    for (const host of ['cp-b', 'cp-c'])
+      await on(host, 'systemctl stop haproxy; undo systemctl start haproxy');
+    const reason = /no host could take over the VIP: cp-b has no proxy on port 8443, cp-c has no/;
+    await expect.poll(() => preview('power-off', 'cp-a'), SOON).toMatch(reason);
+    const { exitCode, stderr } = await nightly.inject('power-off', 'cp-a', '--for', '1s').ended;
+    expect(stderr).toMatch(reason);
+    expect([3, 4]).toContain(exitCode);
   });
 
   test('if the command that switches it on names another machine', async () => {

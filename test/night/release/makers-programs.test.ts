@@ -58,7 +58,9 @@ async function loseDebian13(): Promise<void> {
   const server = createServer((_, response) => response.writeHead(404).end()).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
-  vi.stubEnv('http_proxy', `http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const proxy = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  for (const name of ['http_proxy', 'HTTP_PROXY']) vi.stubEnv(name, proxy);
+  for (const name of ['no_proxy', 'NO_PROXY']) vi.stubEnv(name, undefined);
 }
 
 test('without Debian 13 and without a replacement, one line names the files to supply', async () => {
