@@ -9,7 +9,7 @@ import { CAUSES } from '../../../../harness/judge/verdict/causes/index.ts';
 import { DESIGNS } from '../../../night/drawn/designs.ts';
 import { ROOT } from '../../../support/manual.ts';
 import { GROUPS } from '../../../night/scenarios/groups.ts';
-import { NIGHT, type NightPart, partsWith } from '../../../night/parts.ts';
+import { NIGHT, partsWith } from '../../../night/parts.ts';
 import { chosen } from '../../../runner/stages.ts';
 
 const PARTS = partsWith(1);
@@ -30,11 +30,8 @@ test('every test file of the night is in a part, and each path of a part exists'
   expect(tests.filter((file) => !folders.some((path) => file.startsWith(path)))).toEqual([]);
 });
 
-test('the night takes at most 90 minutes, and the other parts six hours', () => {
-  const minutesOf = (parts: readonly NightPart[]): number =>
-    parts.reduce((sum, { minutes }) => sum + minutes, 0);
-  const night = minutesOf(chosen(PARTS, NIGHT));
-  expect(night).toBeLessThanOrEqual(90);
+test('the parts of the night exist, and are planned for at most 90 minutes', () => {
+  expect(chosen(PARTS, NIGHT).reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(90);
 });
 
 test('the accepted weaknesses name causes and scenarios that exist', () => {
