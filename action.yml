@@ -146,6 +146,8 @@ runs:
         latest=$(readlink holdfast-reports/latest) || exit 0
         # Earlier runs need only their results, for the trend.
         find holdfast-reports -mindepth 2 -type f -not -path "holdfast-reports/$latest/*" -not -name result.json -delete
+        # If the runner has no Docker Engine of its own, holdfast's has ended with the run.
+        sudo docker version > /dev/null 2>&1 || exit 0
         # Docker lists the newest image of each name first. A tag is a digest of all that went into the image, such as the release.
         tags=$(sudo docker image ls --filter label=holdfast --filter dangling=false --format '{{.Repository}}:{{.Tag}}' |
           awk -F : '$1 != "holdfast/saved-host" && !seen[$1]++' | sort)
