@@ -20,8 +20,11 @@ export interface UpstreamOptions {
 }
 
 const MAX_REDIRECTS = 10;
-/** Each download gets a connection of its own, so that a slow one holds up no other. */
-const CONNECTIONS = { allowH2: false, headersTimeout: 60_000, bodyTimeout: 120_000 };
+/**
+ * Each download gets a connection of its own, so that a slow one holds up no other. It is not kept alive either: undici loses the end of a
+ * response if the site closes such a connection before the response has been read.
+ */
+const CONNECTIONS = { allowH2: false, pipelining: 0, headersTimeout: 60_000, bodyTimeout: 120_000 };
 const SYSTEM_CA_FILES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',

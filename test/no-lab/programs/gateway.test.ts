@@ -7,6 +7,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { DownloadCache } from '../../../harness/lab/gateway/cache.ts';
@@ -22,6 +23,7 @@ const internet = await Internet.start(join(folder, 'internet'));
 const sha256Of = (text: string): string => createHash('sha256').update(text).digest('hex');
 const shell = (script: string) =>
   promisify(execFile)('sh', ['-ec', script], { cwd: folder, env: { PATH: process.env.PATH } });
+const resolve = (name: string) => Promise.resolve([name === 'intranet.test' ? '10.0.0.1' : '192.0.2.1']);
 const RELEASE = 'github.com/maker/tool/releases/download/v1/tool';
 
 beforeEach(() => {
@@ -39,7 +41,6 @@ async function startGateway(
   listed: readonly string[] = [],
 ) {
   const records: DownloadRecord[] = [];
-  const resolve = (name: string) => Promise.resolve([name === 'intranet.test' ? '10.0.0.1' : '192.0.2.1']);
   const upstream = new Upstream({ listed, env: { ...internet.env, NO_PROXY: '' }, resolve });
   const cache = await DownloadCache.open({ folder: join(folder, sha256Of(cacheName)), maxBytes: 2 ** 30 });
   const relay = new Relay({
@@ -86,6 +87,19 @@ test('five hosts share one download, which is recorded with its digest and sends
       bytes: content.length,
     },
   ]);
+});
+
+test('a download is whole if the site closes its idle connection before a busy machine has read it all', async () => {
+  const content = Buffer.alloc(1_000_000);
+  internet.handlers.set('github.com/large', ({ socket }, response) =>
+    response.writeHead(200, { 'content-length': content.length }).end(content, () => socket.end()),
+  );
+  const upstream = new Upstream({ listed: [], env: { ...internet.env, NO_PROXY: '' }, resolve });
+  onTestFinished(() => upstream.close());
+  const { body } = await upstream.fetch({ url: new URL('https://github.com/large'), headers: {} });
+  let bytes = 0;
+  for await (const chunk of body) bytes += await sleep(20, chunk.length);
+  expect(bytes).toBe(content.length);
 });
 
 test('a later lab gets a changed file, and the cached one while the site is away', async () => {
