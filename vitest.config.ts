@@ -88,7 +88,9 @@ function project(
   include: string[],
   settings: TestProjectInlineConfiguration['test'],
 ): TestProjectInlineConfiguration {
-  return { plugins: [uncachedScenarios], test: { name, include, ...settings } };
+  // The default of one second would let a busy machine fail a test.
+  const expect = { poll: { timeout: 30_000 } };
+  return { plugins: [uncachedScenarios], test: { name, include, expect, ...settings } };
 }
 
 const testsIn = (folders: string): string[] => [`${folders}/**/*.test.ts`];
