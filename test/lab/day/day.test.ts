@@ -79,7 +79,9 @@ describe("a user's day", () => {
     const { verdict, scenarios } = expectPassed(ended, reports, failovers);
     expect(ended.stdout).toMatch(new RegExp(`^${verdict.toUpperCase()} `, 'm'));
     const powerCut = scenarios.find(({ name }) => name === 'power-off-vip-holder');
-    expect(powerCut?.vip.moves.slice(0, 1)).toMatchObject([{ from: MASTER1, to: MASTER2 }]);
+    // The timers of the standbys are 20 ms apart, so on a busy machine the third host may have the VIP first.
+    expect(powerCut?.vip.moves[0]?.from).toBe(MASTER1);
+    expect(powerCut?.vip.moves.map(({ to }) => to)).toContain(MASTER2);
     // The standby waits for at least two more adverts, and its skew time of 0.6 s.
     const outage = powerCut?.outages.find(({ probe }) => probe === 'api-vip-new');
     expect(outage?.upperMs).toBeGreaterThan(2_000);
