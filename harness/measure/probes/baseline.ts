@@ -32,6 +32,8 @@ const SLOWEST_INTERVAL_MS = 5_000;
  */
 const CONNECTION_COSTS_PER_INTERVAL = 4;
 const MAX_SCALED_DURATION_MS = 60_000;
+/** On a slow cluster, new pods come this many times more rarely, because each would still be starting when the next is due. */
+const SLOW_NEW_POD_FACTOR = 2;
 /** api-write runs at half the full rate, so there is one write for this many samples. */
 const SAMPLES_PER_WRITE = 2;
 
@@ -93,7 +95,7 @@ export function scaleSeriesToPace(series: ProbeDefinition, pace: ProbePace): Pro
       ...series,
       intervalMs:
         pace.intervalMs > FULL_PROBE_PACE.intervalMs
-          ? Math.max(series.intervalMs, pace.intervalMs)
+          ? Math.max((task === 'new-pod' ? SLOW_NEW_POD_FACTOR : 1) * series.intervalMs, pace.intervalMs)
           : series.intervalMs,
       timeoutMs: series.timeoutMs + Math.max(0, pace.timeoutMs - FULL_PROBE_PACE.timeoutMs),
     };

@@ -12,8 +12,12 @@ import { formatHttpRequest, requestTargetOf, withCredentials } from '../transpor
  * controllers wait longer too.
  */
 const REQUEST_TIMEOUT_MS = 5_000;
-/** Polling adds up to this much to the measured start time of a pod. */
+/**
+ * Polling adds up to this much to the measured start time of a pod, or the share of that time if that is more. At a fixed rate, the
+ * requests for a few slow pods would double the load on a cluster that is already struggling.
+ */
 const POLL_INTERVAL_MS = 100;
+const POLL_SHARE = 0.1;
 
 interface NewPodStatus {
   readonly status?: { readonly phase?: string; readonly message?: string };
@@ -93,7 +97,8 @@ async function waitForPodStart(
 ): Promise<Partial<ProbeReading>> {
   let phase = 'Pending';
   while (msSince(startNs) < timeoutMs) {
-    await sleep(POLL_INTERVAL_MS);
+    const waitedMs = msSince(startNs);
+    await sleep(Math.max(POLL_INTERVAL_MS, Math.min(POLL_SHARE * waitedMs, timeoutMs - waitedMs)));
     const { status = {} } = parsePodStatus(await getPod());
     phase = status.phase ?? phase;
     // A pod whose program has already exited successfully has started too.
