@@ -33,7 +33,14 @@ export function judgeIgnoringLabStalls(
   starved: readonly BusyCpuPeriod[],
 ): PromiseVerdictWithStalls {
   const withStalls = judgePromise(part, promised, starved);
-  if ((withStalls.verdict ?? 'pass') === 'pass' || !canExcuseStalls(part)) return withStalls;
+  if ((withStalls.verdict ?? 'pass') === 'pass') return withStalls;
+  if (withStalls.verdict === 'fail' && part.definition.task === 'new-pod') {
+    const slow = slowPodPeriods(record, part.definition);
+    const others = starved.filter(({ toMs }) => !slow.some((one) => one.toMs === toMs));
+    const ifSlow = judgePromise(part, promised, [...others, ...slow]);
+    return ifSlow.verdict === 'fail' ? withStalls : withoutFreeCores(ifSlow);
+  }
+  if (!canExcuseStalls(part)) return withStalls;
   const stalls = findLabStalls(record, part.definition, part.streaks);
   if (stalls.length === 0) return withStalls;
   const samples = withoutFailuresIn(stalls, part.samples);
@@ -42,11 +49,34 @@ export function judgeIgnoringLabStalls(
   const without = judgePromise({ ...part, samples, streaks, open }, promised, starved);
   if (without.verdict !== 'pass') return withStalls;
   if (areEnoughSamplesLeft(samples, part.samples)) return { ...without, stalls };
+  return withoutFreeCores(withStalls);
+}
+
+function withoutFreeCores(judged: PromiseVerdict): PromiseVerdict {
+  const remark = 'The lab kept all cores of its machine busy';
   return {
-    ...withStalls,
+    ...judged,
     verdict: 'inconclusive',
-    text: `${withStalls.text}. The lab kept all cores of its machine busy`,
+    text: `${judged.text}. ${remark}`,
+    // The first screen shows only the reason.
+    reason: judged.reason && `${judged.reason} ${remark}; use more cores.`,
   };
+}
+
+/**
+ * Returns the periods without a free core in which pods kept starting, but each needed more than half of its timeout. Some then miss the
+ * timeout by chance (test/fixtures/runs/cases/pods-without-free-cores.jsonl.gz). When pods are blocked instead, the one before is quick,
+ * or none starts for long.
+ */
+function slowPodPeriods(record: ScenarioRecord, { name, timeoutMs }: ProbeDefinition): BusyCpuPeriod[] {
+  const { samples = [] } = probeSeriesOf(record).find(({ definition }) => definition.name === name) ?? {};
+  const decided = samples.filter(({ failure }) => failure !== 'timeout');
+  const between = decided.slice(1).flatMap((next, index): Span[] => {
+    const [first, second] = lateAnswerSpans([decided[index] ?? next, next], timeoutMs);
+    const isSlow = first && second && second.fromMs - first.fromMs <= 2 * timeoutMs;
+    return isSlow ? [{ fromMs: first.fromMs, toMs: second.fromMs }] : [];
+  });
+  return cpuSaturatedPeriods(record).filter((busy) => between.some((slow) => spansOverlap(slow, busy)));
 }
 
 /**

@@ -199,6 +199,19 @@ test('no stall is excused while a fault slows down a host that the clients need'
   expect(verdicts).toEqual(['pass', 'fail']);
 });
 
+// Pods that began at 81 to 96 s and at 106 s timed out. Those around them needed 9 to 12 s.
+const PENDING = { ok: false, failure: 'timeout', durationMs: 15_100 } as const;
+// prettier-ignore
+test.each<readonly [string, string, (record: ScenarioRecord) => ScenarioRecord]>([
+  ['inconclusive', 'all are slow', (record) => record],
+  ['fail', 'a core is free', onIdleMachine],
+  ['fail', 'the others are quick', (record) => withSamples(record, 'new-pod', [0, 200], ({ ok }) => ok && { durationMs: 7_000 })],
+  ['fail', 'none starts for a minute', (record) => withSamples(record, 'new-pod', [80, 140], () => PENDING)],
+  ['fail', 'none starts any more', (record) => withSamples(record, 'new-pod', [80, 200], () => PENDING)],
+])('pods that time out are judged %s if %s', (verdict, _, edit) => {
+  expect(verdictOf(edit(caseRecord('pods-without-free-cores')))).toBe(verdict);
+});
+
 test('an unready apiserver is excused only if it accepted the next write', () => {
   const record = caseRecord('serves-before-it-is-ready');
   const isExcused = (one: ScenarioRecord): boolean =>
