@@ -14,7 +14,6 @@ export interface Part {
   /** Parts named `undo/lab` and `undo/ssh` can be chosen together as `undo`. */
   readonly name: string;
   readonly argv: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
   /** Packages of Debian to install first. Where that is impossible, the part cannot run. */
   readonly packages?: readonly string[];
   /** Why the part cannot run on this machine, if it cannot. */
@@ -70,17 +69,13 @@ async function missingPackages({ packages = [] }: Part): Promise<string | undefi
 }
 
 async function runCommand(
-  { name, argv: [command = '', ...words], env }: Part,
+  { name, argv: [command = '', ...words] }: Part,
   { signal, print, folder }: PartOptions,
 ): Promise<Pick<Outcome, 'state' | 'detail'>> {
   const log = logOf(name, folder);
   mkdirSync(dirname(log), { recursive: true });
   writeFileSync(log, '');
-  const child = spawn(command, words, {
-    cwd: ROOT,
-    env: { ...process.env, ...env },
-    stdio: ['ignore', 'pipe', 'pipe'],
-  });
+  const child = spawn(command, words, { cwd: ROOT, stdio: ['ignore', 'pipe', 'pipe'] });
   const stop = (): void => void child.kill('SIGTERM');
   signal.addEventListener('abort', stop);
   const said = { last: '', totals: '' };
@@ -95,5 +90,7 @@ async function runCommand(
   }
   const [exitCode] = (await once(child, 'close')) as [number | null];
   signal.removeEventListener('abort', stop);
-  return { state: exitCode === 0 ? 'passed' : 'failed', detail: said.totals || said.last };
+  // vitest succeeds if a filter matches no test, as after a test was renamed.
+  const ranNothing = /^\d+ skipped/.test(said.totals);
+  return { state: exitCode === 0 && !ranNothing ? 'passed' : 'failed', detail: said.totals || said.last };
 }

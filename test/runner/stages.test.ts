@@ -41,6 +41,11 @@ test('a failed part fails the run whatever its exit code, and its output is kept
   ]);
 });
 
+test('a part whose filter matches no test fails', async () => {
+  const renamed = shell('renamed', 'echo "  Tests  7 skipped (7)"');
+  expect(await outcomeOf([renamed])).toEqual([1, 'renamed failed: 7 skipped (7)']);
+});
+
 test('a part that cannot run says why, and the run passes without it only if that was allowed', async () => {
   expect(await outcomeOf([IMPOSSIBLE])).toEqual([4, 'impossible cannot run: no k0s']);
   expect((await outcomeOf([IMPOSSIBLE, GOOD]))[0]).toBe(4);
