@@ -6,6 +6,7 @@ import { parse, stringify } from 'yaml';
 import { UNDO_FOLDER } from '../../../harness/faults/undo/undo-script.ts';
 import type { Testbed, Provider } from '../../../harness/hosts/provider.ts';
 import { runResultSchema } from '../../../harness/judge/result/result.ts';
+import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
 import { providerDefinition } from '../../../harness/lab/providers/providers.ts';
 import { newRunId } from '../../../harness/record/run-folder.ts';
 import { silentProgress } from '../../../harness/util/progress.ts';
@@ -76,7 +77,17 @@ describe('a cluster that holdfast did not build', () => {
     expect(
       topology.hosts.map(({ name, address, roles, priority }) => ({ name, address, roles, priority })),
     ).toEqual(hosts.map(({ name, address, roles, priority }) => ({ name, address, roles, priority })));
-    expect(topology.cluster?.timers.etcdElection).toMatchObject({ value: 2500 });
+    expect(topology.cluster).toMatchObject({
+      kubernetesVersion: DEFAULT_PROFILE.kubernetesVersion,
+      apiPort: 6443,
+      vip: { by: 'keepalived' },
+      hasWorkload: true,
+      timers: { etcdElection: { value: 2500 } },
+    });
+    const supervisors = topology.cluster?.components.flatMap(({ program, supervisor }) =>
+      ['etcd', 'keepalived'].includes(program) ? supervisor : [],
+    );
+    expect(new Set(supervisors)).toEqual(new Set(['static-pod']));
     expect(topology.keepalived).toMatchObject({
       virtualRouterId: keepalived?.virtualRouterId,
       advertIntervalS: keepalived?.advertIntervalS,
