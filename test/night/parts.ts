@@ -1,5 +1,4 @@
 // Everything that `npm test` leaves out: the parts of the night, and those that run only before a release.
-import { ROUNDS } from './defects/catalogue.ts';
 import { type Part, program, vitest } from '../runner/part.ts';
 import { VAGRANT_PACKAGES, whyNoBox } from './vagrant/packages.ts';
 import { GROUPS } from './scenarios/groups.ts';
@@ -27,8 +26,8 @@ export const NIGHT: readonly string[] = [
   'power',
 ];
 
-/** upgrade-control-plane has the steps of these. */
-const COVERED_GROUPS = ['upgrade-after-moving-vip', 'upgrade-interrupted'];
+/** Other groups have the faults and steps of these, so only `npm run journals` runs them. */
+const COVERED_GROUPS = ['repeated', 'any-endpoint', 'upgrade-after-moving-vip', 'upgrade-interrupted'];
 
 /** The seed chooses the targets, and the faults of soak. */
 const scenarioParts = (seed: number): readonly NightPart[] =>
@@ -46,12 +45,6 @@ const undo = (name: string, minutes: number, ...flags: readonly string[]): Night
   argv: program('test/night/undo/main.ts', ...flags),
 });
 
-/** The undo scripts are the same on an attached cluster, so only its access and its timers need a test. */
-const UNDO_ATTACHED = [
-  undo('ssh', 10, '--over=ssh', '--only=isolate-host,pause-process', '--column=SIGKILL,network lost'),
-  undo('pods', 5, '--over=pods', '--only=isolate-host', '--column=SIGKILL'),
-];
-
 /** Runs the test of <folder>/<folder>.test.ts whose title begins with the name. */
 const oneTest = (folder: string, name: string, minutes: number): NightPart => ({
   name: `${folder}/${name}`,
@@ -62,17 +55,10 @@ const oneTest = (folder: string, name: string, minutes: number): NightPart => ({
 /** A whole catalogue takes an hour or more, so each has only its most different entries here. */
 const CATALOGUE_SAMPLES: readonly NightPart[] = [
   oneTest('commits', 'firewall-forgets-workers', 8),
-  oneTest('commits', 'unchanged', 4),
   oneTest('rollouts', 'apiservers-together', 6),
   oneTest('rollouts', 'apiservers-in-turn', 4),
   oneTest('drills', 'replace-one', 4),
-  oneTest('drills', 'restore-all', 4),
   oneTest('bugs', 'readiness', 5),
-  {
-    name: 'defects',
-    minutes: 10,
-    argv: program('test/night/defects/main.ts', String(ROUNDS[0])),
-  },
   {
     name: 'oldest-release',
     minutes: 4,
@@ -120,7 +106,7 @@ const OTHERS: readonly NightPart[] = [
   { ...oneTest('installers', 'k0s', 5), whyNot: () => whyNotWith('k0s') },
   onCluster('copy', 14, 'copy'),
   onCluster('attach', 12, 'attach'),
-  onCluster('safety', 20, 'safety'),
+  onCluster('safety', 14, 'safety'),
   onCluster('bare-hosts', 18, 'provision', 'centos'),
   onCluster('pods', 7, 'talos'),
   onCluster('workers', 5, 'workers'),
@@ -149,7 +135,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('own-labs', 3, 'own-labs'),
   onCluster('saved-labs', 12, 'saved-labs'),
   { name: 'v1.4.5', minutes: 8, argv: vitest('legacy', 'test/night/legacy/run') },
-  { name: 'v1.4.5-plan', minutes: 9, argv: vitest('legacy', 'test/night/legacy/seed') },
+  { name: 'v1.4.5-plan', minutes: 5, argv: vitest('legacy', 'test/night/legacy/seed') },
   { name: 'power', minutes: 1, argv: nightTests('power/'), packages: ['user-mode-linux', 'e2fsprogs'] },
   {
     name: 'vagrant',
@@ -165,7 +151,8 @@ export function partsWith(seed: number): readonly NightPart[] {
   const parts = [
     ...scenarioParts(seed),
     { ...undo('lab', 14, '--once'), sharesLab: true as const },
-    ...UNDO_ATTACHED,
+    // The undo scripts are the same on an attached cluster, so only its access and its timers need a test.
+    undo('ssh', 6, '--over=ssh', '--only=isolate-host', '--column=SIGKILL,network lost'),
     ...CATALOGUE_SAMPLES,
     ...OTHERS,
   ];

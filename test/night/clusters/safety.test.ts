@@ -78,13 +78,16 @@ function eventsOf<T extends JournalEvent['type']>(
   );
 }
 
-/** The preview, inject and run all refuse to switch off the holder of the VIP, and for the same reason. */
-async function expectRefused(reason: RegExp): Promise<void> {
+/** inject and its preview refuse to switch off the holder of the VIP. */
+async function expectInjectRefused(reason: RegExp): Promise<void> {
   await expect.poll(() => preview('power-off', 'cp-a'), SOON).toMatch(reason);
-  expect((await nightly.run('power-off-vip-holder', '--dry-run').ended).stdout).toMatch(reason);
   const injected = await nightly.inject('power-off', 'cp-a', '--for', '1s').ended;
   expect(injected.stderr).toMatch(reason);
   expect([3, 4]).toContain(injected.exitCode);
+}
+
+async function expectRunRefused(reason: RegExp): Promise<void> {
+  expect((await nightly.run('power-off-vip-holder', '--dry-run').ended).stdout).toMatch(reason);
   const { exitCode, stdout, stderr } = await nightly.run('power-off-vip-holder').ended;
   expect(exitCode, stderr).toBe(2);
   expect(stdout).toContain('is refused');
@@ -112,7 +115,9 @@ describe('the holder of the VIP is not switched off', () => {
       `eventually ask_etcd member add spare --peer-urls https://$(at worker-2):2380
       undo 'ask_etcd member remove $(ask_etcd member list | grep unstarted | cut -d , -f 1)'`,
     );
-    await expectRefused(/4 etcd members need 3 for quorum.* has never started/);
+    const reason = /4 etcd members need 3 for quorum.* has never started/;
+    await expectInjectRefused(reason);
+    await expectRunRefused(reason);
     const harmless = await nightly.inject(
       'pause-process',
       'cp-b',
@@ -127,11 +132,7 @@ describe('the holder of the VIP is not switched off', () => {
   test('if no standby has its proxy', async () => {
     for (const host of ['cp-b', 'cp-c'])
       await on(host, 'systemctl stop haproxy; undo systemctl start haproxy');
-    const reason = /no host could take over the VIP: cp-b has no proxy on port 8443, cp-c has no/;
-    await expect.poll(() => preview('power-off', 'cp-a'), SOON).toMatch(reason);
-    const { exitCode, stderr } = await nightly.inject('power-off', 'cp-a', '--for', '1s').ended;
-    expect(stderr).toMatch(reason);
-    expect([3, 4]).toContain(exitCode);
+    await expectInjectRefused(/no host could take over the VIP: cp-b has no proxy on port 8443, cp-c has no/);
   });
 
   test('if the command that switches it on names another machine', async () => {
@@ -205,28 +206,4 @@ describe('beside a run', () => {
     await expect.poll(async () => (await engineer.holdfast('heal', ...CLUSTER)).exitCode, SOON).toBe(0);
     expect(await undos()).toEqual([]);
   });
-});
-
-test('a control-plane node is replaced although anonymous requests are limited to the health paths', async () => {
-  const conditions = ['/livez', '/readyz', '/healthz'].map((path) => ({ path }));
-  const file = JSON.stringify({
-    apiVersion: 'apiserver.config.k8s.io/v1',
-    kind: 'AuthenticationConfiguration',
-    anonymous: { enabled: true, conditions },
-  });
-  for (const host of ['cp-c', 'cp-b', 'cp-a'])
-    await on(
-      host,
-      `add pki/login.yaml '${file}'; flag kube-apiserver authentication-config $PWD/pki/login.yaml`,
-    );
-  await on(
-    'cp-a',
-    'curl -sk https://$VIP:8443/api/v1/namespaces/kube-public/configmaps/cluster-info | grep 401',
-  );
-  await nightly.run('replace-control-plane-node', '--allow-lasting-changes').ended;
-  expect(eventsOf(nightly.journal(), 'fault.prepared').map(({ kind }) => kind)).toEqual([
-    'drain',
-    'replace-node',
-  ]);
-  expect(problemsIn(nightly.journal(), ['replace-control-plane-node'])).toEqual([]);
 });

@@ -61,12 +61,13 @@ until ss -tnp src ${vip} | grep -q kubelet; do sleep 0.2; done`;
   await lab.host(MASTER1).run(['systemctl', 'start', 'keepalived']);
 }
 
-describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
+// run.test.ts installs through docker exec.
+describe('over SSH', () => {
   const runId = newRunId(new Date());
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-legacy-'));
   /** Reached through docker exec, for the checks of the test. */
   let lab: Testbed;
-  /** The same hosts, reached over the tested transport. */
+  /** The same hosts, reached over SSH. */
   let target: Testbed;
   let recorded: { lab: Testbed; hosts: readonly RecordedHost[] };
   let bundle: BundleFolder;
@@ -92,7 +93,7 @@ describe.each(['docker exec', 'ssh'] as const)('over %s', (transport) => {
       await logapiImageArchives(IMAGE_OPTIONS),
     );
     plan = await planV145ForBundle(requireDescribedTopology(lab.descriptor.topology), {}, bundle);
-    target = transport === 'ssh' ? await overSsh(lab, folder) : lab;
+    target = await overSsh(lab, folder);
     await provokeErrors(lab);
     recorded = recordedLab(target, async (host, action) => {
       if (host === MASTER1 && action.includes('docker load -i $tar\ndone'))

@@ -42,14 +42,18 @@ const CORE = [
   'etcd-leader-down',
 ];
 
+/** Failovers of other scenarios, several times over. */
+const REPEATED = ['power-off-each-host', 'every-master-takes-over', 'worst-phase'];
+
 export const GROUPS: readonly Group[] = [
   { name: 'core', scenarios: CORE, minutes: 5, sharesLab: true },
   {
     name: 'nightly',
-    scenarios: suite('nightly').filter((name) => ![...CORE, ...BEHIND_BALANCER].includes(name)),
-    minutes: 30,
+    scenarios: suite('nightly').filter((name) => ![...CORE, ...BEHIND_BALANCER, ...REPEATED].includes(name)),
+    minutes: 21,
     sharesLab: true,
   },
+  { name: 'repeated', scenarios: REPEATED, minutes: 9, sharesLab: true },
   { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 5 },
   {
     name: 'any-endpoint',

@@ -30,8 +30,12 @@ test('every test file of the night is in a part, and each path of a part exists'
   expect(tests.filter((file) => !folders.some((path) => file.startsWith(path)))).toEqual([]);
 });
 
-test('the parts of the night exist, and are planned for at most 90 minutes', () => {
-  expect(chosen(PARTS, NIGHT).reduce((sum, { minutes }) => sum + minutes, 0)).toBeLessThanOrEqual(90);
+test('the night is planned for at most 90 minutes, and the other parts for six hours', () => {
+  const [night = NaN, all = NaN] = [chosen(PARTS, NIGHT), PARTS].map((parts) =>
+    parts.reduce((sum, { minutes }) => sum + minutes, 0),
+  );
+  expect(night).toBeLessThanOrEqual(90);
+  expect(all - night).toBeLessThanOrEqual(6 * 60);
 });
 
 test('the accepted weaknesses name causes and scenarios that exist', () => {
