@@ -14,7 +14,6 @@ export interface NightPart extends Part {
 export const NIGHT: readonly string[] = [
   'scenarios/core',
   'undo/lab',
-  'slow-tests',
   'watch',
   'start-lab',
   'installers/kubeadm',
@@ -80,7 +79,7 @@ const OTHERS: readonly NightPart[] = [
   // Together, these two run every test with the tag night.
   {
     name: 'slow-tests',
-    minutes: 4,
+    minutes: 5,
     argv: vitest(['unit', 'journals', 'programs', 'browser', 'timed', 'hosts'], '--tags-filter', 'night'),
   },
   { name: 'day', minutes: 7, argv: vitest('day') },
@@ -97,12 +96,12 @@ const OTHERS: readonly NightPart[] = [
   onCluster('lab', 12, 'run'),
   onCluster('database', 8, 'database'),
   { ...onCluster('application', 10, 'application'), whyNot: () => whyNotWith('helm') },
-  onCluster('start-lab', 5, 'start-lab'),
+  onCluster('start-lab', 11, 'start-lab'),
   onCluster('vitest-example', 7, 'vitest-example'),
   onCluster('lab-facts', 4, 'lab-facts'),
   onCluster('user-files', 6, 'user-files'),
   oneTest('installers', 'commands', 12),
-  oneTest('installers', 'kubeadm', 9),
+  oneTest('installers', 'kubeadm', 16),
   { ...oneTest('installers', 'k0s', 5), whyNot: () => whyNotWith('k0s') },
   onCluster('copy', 14, 'copy'),
   onCluster('attach', 12, 'attach'),
@@ -134,9 +133,9 @@ const OTHERS: readonly NightPart[] = [
   onCluster('gitlab-job', 6, 'gitlab-job'),
   onCluster('own-labs', 3, 'own-labs'),
   onCluster('saved-labs', 12, 'saved-labs'),
-  { name: 'v1.4.5', minutes: 8, argv: vitest('legacy', 'test/night/legacy/run') },
+  { name: 'v1.4.5', minutes: 10, argv: vitest('legacy', 'test/night/legacy/run') },
   { name: 'v1.4.5-plan', minutes: 5, argv: vitest('legacy', 'test/night/legacy/seed') },
-  { name: 'power', minutes: 1, argv: nightTests('power/'), packages: ['user-mode-linux', 'e2fsprogs'] },
+  { name: 'power', minutes: 3, argv: nightTests('power/'), packages: ['user-mode-linux', 'e2fsprogs'] },
   {
     name: 'vagrant',
     minutes: 20,

@@ -42,18 +42,25 @@ const CORE = [
   'etcd-leader-down',
 ];
 
-/** Failovers of other scenarios, several times over. */
-const REPEATED = ['power-off-each-host', 'every-master-takes-over', 'worst-phase'];
+/** The parts day and start-lab run the first of these, and the others repeat failovers of other scenarios. */
+const REPEATED = [
+  ...suite('quick'),
+  'kill-kubelet-on-standby',
+  'power-off-master2',
+  'power-off-each-host',
+  'every-master-takes-over',
+  'worst-phase',
+];
 
 export const GROUPS: readonly Group[] = [
   { name: 'core', scenarios: CORE, minutes: 5, sharesLab: true },
   {
     name: 'nightly',
     scenarios: suite('nightly').filter((name) => ![...CORE, ...BEHIND_BALANCER, ...REPEATED].includes(name)),
-    minutes: 21,
+    minutes: 16,
     sharesLab: true,
   },
-  { name: 'repeated', scenarios: REPEATED, minutes: 9, sharesLab: true },
+  { name: 'repeated', scenarios: REPEATED, minutes: 14, sharesLab: true },
   { name: 'balancer', scenarios: BEHIND_BALANCER, topology: 'kubeadm', minutes: 5 },
   {
     name: 'any-endpoint',
