@@ -104,7 +104,9 @@ describe('a host with IPv6, static routes and a queueing discipline of its own',
   ])('keeps no file of %s when it was stopped while saving the %s', async (name, saved) => {
     const [fault, call] = [faultByName(name), callOf(name, {})];
     await fault.inject(call);
-    await shell(`: > /run/holdfast-${call.id}.${saved}.new`);
+    // The fault saves in the background. If its own temporary file were emptied, it would move that into place.
+    const file = `/run/holdfast-${call.id}.${saved}`;
+    await shell(`until [ -e ${file} ]; do sleep 0.1; done; : > ${file}.new`);
     await fault.heal(call);
     expect(await shell('find /run -name "holdfast-*"')).toBe('');
   });
