@@ -34,6 +34,14 @@ export function weakness(
   return scenarios.map((scenario) => ({ scenario, cause, ...length, reason }));
 }
 
+/** Up to v1.32, the kubelet of a former holder keeps its connections from the VIP (docs/findings.md, "Nodes"). */
+export const OLD_KUBELET = weakness(
+  'connections-from-the-vip',
+  ['kill-apiserver-on-vip-holder'],
+  120,
+  'kubelet uses the VIP.',
+);
+
 /** One sentence for each violation that is not accepted. */
 export function unaccepted({ violations = [] }: ScenarioResult): readonly string[] {
   return violations

@@ -5,11 +5,9 @@ import { minorVersionOf } from '../../../harness/domain/versions.ts';
 import { startLab } from '../../../harness/index.ts';
 import { CONDA_FORGE_VERSIONS } from '../../../harness/lab/images/profiles/packaged.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
-import { problemsIn, weakness } from '../../support/verdicts.ts';
+import { OLD_KUBELET, problemsIn } from '../../support/verdicts.ts';
 
 const SCENARIOS = ['kill-apiserver-on-vip-holder', 'power-off-vip-holder'];
-/** Up to v1.32, the kubelet of a former holder keeps its connections from the VIP (docs/findings.md, "Nodes"). */
-const OLD_KUBELET = weakness('connections-from-the-vip', SCENARIOS.slice(0, 1), 120, 'kubelet uses the VIP.');
 const newestByMinor = new Map(CONDA_FORGE_VERSIONS.map((version) => [minorVersionOf(version), version]));
 
 test.for([...newestByMinor])('v1.%i', async ([minor, kubernetes], { signal }) => {
