@@ -100,6 +100,8 @@ export default defineConfig({
     // One more than there are cores, because many tests wait for processes that they started.
     maxWorkers: availableParallelism() + 1,
     fsModuleCache: true,
+    // As in CI, a missing snapshot fails, and only -u writes it.
+    update: 'none',
     tags: [
       {
         name: 'night',

@@ -8,7 +8,8 @@ import {
 import { type RecordedSampler, samplersOf } from '../../harness/judge/timeline/measurement/samplers.ts';
 import type { ScenarioResult } from '../../harness/judge/result/result.ts';
 import { judgeScenario } from '../../harness/judge/assembly/judge.ts';
-import { recordEndMs } from '../../harness/judge/timeline/scenario-view.ts';
+import { starvedPeriods } from '../../harness/judge/timeline/measurement/starved-lab.ts';
+import { probeSeriesOf, recordEndMs } from '../../harness/judge/timeline/scenario-view.ts';
 import { spansOverlap } from '../../harness/judge/timeline/span.ts';
 import { isUndecided } from '../../harness/judge/result/verdict.ts';
 import { isAccepted } from '../../harness/judge/verdict/violations/violations.ts';
@@ -85,7 +86,7 @@ export function examine(record: ScenarioRecord, expected: Expected = {}): Examin
   return { result, problems: problems.map((problem) => `${result.name}: ${problem}`) };
 }
 
-/** Whether other work took the cores, or holdfast's own programs had to wait for one, at the time that the check is about. */
+/** Whether other work took the cores, or the lab's or holdfast's own programs had to wait for one, at the time that the check is about. */
 function wasBusy(record: ScenarioRecord, { name, moment }: ScenarioResult['checks'][number]): boolean {
   const samplers = samplersOf(record);
   const wasLate = (one: RecordedSampler): boolean =>
@@ -95,7 +96,8 @@ function wasBusy(record: ScenarioRecord, { name, moment }: ScenarioResult['check
     .flatMap(({ from }) => slowOrFailedControlSamples(record, from))
     .map(({ atMs, durationMs }) => ({ fromMs: atMs, toMs: atMs + durationMs }));
   const time = { fromMs: moment?.fromMs ?? record.started.atMs, toMs: moment?.toMs ?? recordEndMs(record) };
-  return [...overloadPeriods(record), ...late].some((busy) => spansOverlap(busy, time));
+  const starved = probeSeriesOf(record).flatMap(({ definition }) => starvedPeriods(record, definition));
+  return [...overloadPeriods(record), ...starved, ...late].some((busy) => spansOverlap(busy, time));
 }
 
 /**

@@ -5,10 +5,11 @@ import type { ProbeDefinition, Sample, ScenarioRecord } from '../../record/event
 import { capabilityMeasuredBy } from '../../model/prediction.ts';
 import { allowedOutageMs } from '../../model/worst-case.ts';
 import { cpuSaturatedPeriods, type BusyCpuPeriod } from '../timeline/measurement/machine.ts';
+import { starvedPeriods } from '../timeline/measurement/starved-lab.ts';
 import { eventsOfType, probeSeriesOf } from '../timeline/scenario-view.ts';
 import { didEtcdElectLeader } from '../timeline/elections.ts';
 import { type Streak, streaksOf } from '../timeline/streaks.ts';
-import { spanLengthMs, spansOverlap, type Span } from '../timeline/span.ts';
+import { clipSpans, spanLengthMs, spansOverlap, type Span } from '../timeline/span.ts';
 import { judgePromise, type PromiseVerdict } from './promise-verdict.ts';
 import type { SeriesInPhase } from './series-in-phase.ts';
 import type { DesignPromise } from './promise.ts';
@@ -25,31 +26,34 @@ export interface PromiseVerdictWithStalls extends PromiseVerdict {
   readonly stalls?: readonly Streak[];
 }
 
-/** Judges a promise. If it does not pass, judges it again without the stalls that the lab caused. */
+/** Judges a promise. If it does not pass, judges it again without the stalls and the slowness that the lab caused. */
 export function judgeIgnoringLabStalls(
   record: ScenarioRecord,
   part: SeriesInPhase,
   promised: DesignPromise,
-  starved: readonly BusyCpuPeriod[],
+  overloaded: readonly BusyCpuPeriod[],
 ): PromiseVerdictWithStalls {
-  const withStalls = judgePromise(part, promised, starved);
+  const withStalls = judgePromise(part, promised, overloaded);
   if ((withStalls.verdict ?? 'pass') === 'pass') return withStalls;
-  if (withStalls.verdict === 'fail' && part.definition.task === 'new-pod') {
-    const slow = slowPodPeriods(record, part.definition);
-    const others = starved.filter(({ toMs }) => !slow.some((one) => one.toMs === toMs));
-    const ifSlow = judgePromise(part, promised, [...others, ...slow]);
-    return ifSlow.verdict === 'fail' ? withStalls : withoutFreeCores(ifSlow);
+  const canExcuse = canExcuseStalls(part);
+  const stalls = canExcuse ? findLabStalls(record, part.definition, part.streaks) : [];
+  if (stalls.length > 0) {
+    const samples = withoutFailuresIn(stalls, part.samples);
+    const streaks = part.streaks.filter((streak) => !stalls.includes(streak));
+    const open = streaks.find((streak) => streak === part.open);
+    const without = judgePromise({ ...part, samples, streaks, open }, promised, overloaded);
+    if (without.verdict === 'pass')
+      return areEnoughSamplesLeft(samples, part.samples)
+        ? { ...without, stalls }
+        : withoutFreeCores(withStalls);
   }
-  if (!canExcuseStalls(part)) return withStalls;
-  const stalls = findLabStalls(record, part.definition, part.streaks);
-  if (stalls.length === 0) return withStalls;
-  const samples = withoutFailuresIn(stalls, part.samples);
-  const streaks = part.streaks.filter((streak) => !stalls.includes(streak));
-  const open = streaks.find((streak) => streak === part.open);
-  const without = judgePromise({ ...part, samples, streaks, open }, promised, starved);
-  if (without.verdict !== 'pass') return withStalls;
-  if (areEnoughSamplesLeft(samples, part.samples)) return { ...without, stalls };
-  return withoutFreeCores(withStalls);
+  if (withStalls.verdict !== 'fail' || !(canExcuse || part.definition.task === 'new-pod')) return withStalls;
+  // A time that is both overloaded and starved must count only once.
+  const starved = starvedPeriods(record, part.definition).filter(
+    (one) => clipSpans(overloaded, one).length === 0,
+  );
+  const ifStarved = judgePromise(part, promised, [...overloaded, ...starved]);
+  return ifStarved.verdict === 'fail' ? withStalls : withoutFreeCores(ifStarved);
 }
 
 function withoutFreeCores(judged: PromiseVerdict): PromiseVerdict {
@@ -61,22 +65,6 @@ function withoutFreeCores(judged: PromiseVerdict): PromiseVerdict {
     // The first screen shows only the reason.
     reason: judged.reason && `${judged.reason} ${remark}; use more cores.`,
   };
-}
-
-/**
- * Returns the periods without a free core in which pods kept starting, but each needed more than half of its timeout. Some then miss the
- * timeout by chance (test/fixtures/runs/cases/pods-without-free-cores.jsonl.gz). When pods are blocked instead, the one before is quick,
- * or none starts for long.
- */
-function slowPodPeriods(record: ScenarioRecord, { name, timeoutMs }: ProbeDefinition): BusyCpuPeriod[] {
-  const { samples = [] } = probeSeriesOf(record).find(({ definition }) => definition.name === name) ?? {};
-  const decided = samples.filter(({ failure }) => failure !== 'timeout');
-  const between = decided.slice(1).flatMap((next, index): Span[] => {
-    const [first, second] = lateAnswerSpans([decided[index] ?? next, next], timeoutMs);
-    const isSlow = first && second && second.fromMs - first.fromMs <= 2 * timeoutMs;
-    return isSlow ? [{ fromMs: first.fromMs, toMs: second.fromMs }] : [];
-  });
-  return cpuSaturatedPeriods(record).filter((busy) => between.some((slow) => spansOverlap(slow, busy)));
 }
 
 /**

@@ -31,6 +31,8 @@ test.each([
 test.each([
   { usualMs: 6, cores: 2, intervalMs: 100 },
   { usualMs: 9, cores: 2, intervalMs: 200 },
+  { usualMs: 12, cores: 2, intervalMs: 200 },
+  { usualMs: 14, cores: 2, intervalMs: 500 },
   { usualMs: 13, cores: 4, intervalMs: 100 },
   { usualMs: 13, cores: undefined, intervalMs: 100 },
 ])(
@@ -59,6 +61,15 @@ test('without an answer there is no pace', async () => {
 });
 
 const { topology } = loadTopology('reference');
+
+test.each([
+  [100, 5_000],
+  [200, 10_000],
+])('with a sample every %d ms, a new pod starts every %d ms', (intervalMs, podIntervalMs) => {
+  const pace = { intervalMs, timeoutMs: 1_000, roundTripMs: 1, usualMs: 5 };
+  const newPods = selectProbes({ topology, runsNewPods: true }, { only: ['new-pod'] });
+  expect(newPods.map((one) => scaleSeriesToPace(one, pace).intervalMs)).toEqual([podIntervalMs]);
+});
 
 test.each([100, 500, 2_000])('the manual has the cost of a watch with an interval of %d ms', (intervalMs) => {
   const pace = { intervalMs, timeoutMs: 1_000, roundTripMs: 1, usualMs: 5 };

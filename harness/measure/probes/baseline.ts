@@ -23,6 +23,8 @@ const FAST_RESPONSE_MS = 50;
  * only until the cluster recovers from a fault: then requests to healthy apiservers time out.
  */
 const MAX_REQUEST_MS_PER_CORE = 3.5;
+/** Two cores that need 14 ms for a request do not sustain half the pace either (test/fixtures/runs/cases/starved-after-repair.jsonl.gz). */
+const MAX_REQUEST_MS_PER_CORE_AT_HALF_PACE = 6;
 const BURST_REQUEST_COUNT = 8;
 const CANDIDATE_INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
 const SLOWEST_INTERVAL_MS = 5_000;
@@ -57,9 +59,7 @@ export async function findSustainablePace(
   const neededMs = Math.max(
     wanted.minIntervalMs ?? 0,
     (CONNECTION_COSTS_PER_INTERVAL * (slowestMs - best.usualMs)) / (BURST_REQUEST_COUNT - 1),
-    best.usualMs > MAX_REQUEST_MS_PER_CORE * sharedCores
-      ? (isCrowded ? 5 : 2) * FULL_PROBE_PACE.intervalMs
-      : 0,
+    intervalOnSharedCores(best.usualMs / sharedCores, isCrowded),
   );
   return {
     roundTripMs: Math.ceil(best.roundTripMs),
@@ -68,6 +68,12 @@ export async function findSustainablePace(
       wanted.intervalMs ?? CANDIDATE_INTERVALS_MS.find((one) => one >= neededMs) ?? SLOWEST_INTERVAL_MS,
     timeoutMs: wanted.timeoutMs ?? 1000 * Math.max(1, Math.ceil((2 * slowestMs) / 1000)),
   };
+}
+
+function intervalOnSharedCores(requestMsPerCore: number, isCrowded: boolean): number {
+  if (requestMsPerCore <= MAX_REQUEST_MS_PER_CORE) return 0;
+  const sustainsHalfPace = !isCrowded && requestMsPerCore <= MAX_REQUEST_MS_PER_CORE_AT_HALF_PACE;
+  return (sustainsHalfPace ? 2 : 5) * FULL_PROBE_PACE.intervalMs;
 }
 
 const CURL_TIMING_SCRIPT = `for _ in $(seq "$1"); do curl -gsk -A ${USER_AGENT} -m ${BASELINE_TIMEOUT_MS / 1000} -o /dev/null -w '%{http_code} %{time_pretransfer} %{time_total}\\n' "$2" & done; wait`;

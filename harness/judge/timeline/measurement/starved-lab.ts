@@ -1,15 +1,62 @@
-// An installer works on all hosts at once. In a lab they share a few cores, so it can starve servers that it does not touch.
-import type { ScenarioRecord } from '../../../record/events.ts';
+// The hosts of a lab share a few cores, so they can starve each other, which real hosts do not.
+import { CAPABILITIES_THROUGH_VIP } from '../../../record/capabilities.ts';
+import type { ProbeDefinition, Sample, ScenarioRecord } from '../../../record/events.ts';
 import { probeSeriesOf } from '../scenario-view.ts';
-import type { Span } from '../span.ts';
+import { clipSpans, type Span } from '../span.ts';
 import { type BusyCpuPeriod, cpuSaturatedPeriods } from './machine.ts';
+
+/** etcd's request timeout. A pause of this length may be a wait for a lost member, and not for a CPU. */
+const MAX_API_PAUSE_MS = 7_000;
+
+/** The series that shows whether the service of another one is only slow. */
+interface Witness {
+  readonly name: string;
+  /** An answer that takes longer is late. */
+  readonly lateMs: number;
+  /** If no answer arrives for this long, the service is not only slow. */
+  readonly maxPauseMs: number;
+}
+
+function witnessFor(record: ScenarioRecord, series: ProbeDefinition): Witness | undefined {
+  const { name, task, capability, timeoutMs } = series;
+  if (task === 'new-pod') return { name, lateMs: timeoutMs / 2, maxPauseMs: 2 * timeoutMs };
+  const patient = probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
+  // A read on an open connection is the cheapest request. Writes and new connections take several times as long.
+  return patient && CAPABILITIES_THROUGH_VIP.has(capability)
+    ? { name: patient.definition.name, lateMs: timeoutMs / 10, maxPauseMs: MAX_API_PAUSE_MS }
+    : undefined;
+}
+
+/**
+ * Returns the periods without a free core in which the service of a series kept answering, but always late. Requests then time out, and
+ * so do health checks, which moves the VIP and resets connections (test/fixtures/runs/cases/starved-after-repair.jsonl.gz and
+ * pods-without-free-cores.jsonl.gz). A blocked service looks different: the answer before is quick, and the late ones arrive together.
+ */
+export function starvedPeriods(record: ScenarioRecord, series: ProbeDefinition): readonly BusyCpuPeriod[] {
+  const witness = witnessFor(record, series);
+  if (!witness) return [];
+  const endMs = ({ atMs, durationMs }: Sample): number => atMs + durationMs;
+  const isLate = ({ ok, durationMs }: Sample): boolean => ok && durationMs > witness.lateMs;
+  const answers = probeSeriesOf(record)
+    .flatMap(({ definition: { name }, samples }) =>
+      samples.filter(({ ok }) => name === witness.name || (name === series.name && !ok)),
+    )
+    .filter(({ failure }) => failure !== 'timeout' && failure !== 'reset')
+    .toSorted((one, other) => endMs(one) - endMs(other));
+  const saturated = cpuSaturatedPeriods(record);
+  return answers.slice(1).flatMap((next, index) => {
+    const last = answers[index] ?? next;
+    const isSlow = isLate(last) && isLate(next) && endMs(next) - endMs(last) < witness.maxPauseMs;
+    return isSlow ? clipSpans(saturated, { fromMs: endMs(last), toMs: endMs(next) }) : [];
+  });
+}
 
 /** A server that stops or returns still answers at the edge of an outage. */
 const EDGE_MS = 3_000;
 
 /**
- * Returns the periods without a free core, if every apiserver and etcd member was slow during the outage of an applied change, and none
- * was down. Otherwise it returns none.
+ * An installer works on all hosts at once. Returns the periods without a free core, if every apiserver and etcd member was slow during the
+ * outage of an applied change, and none was down. Otherwise it returns none.
  */
 export function starvedByChange(record: ScenarioRecord, { fromMs, toMs }: Span): readonly BusyCpuPeriod[] {
   if (!record.started.applies) return [];
