@@ -212,14 +212,14 @@ test.each<readonly [string, string, (record: ScenarioRecord) => ScenarioRecord]>
   expect(verdictOf(edit(caseRecord('pods-without-free-cores')))).toBe(verdict);
 });
 
-// Requests timed out from 21 to 38 s. Reads that began at 25 to 35 s were answered 6.2 s apart at most.
+// Requests timed out from 21 to 38 s. Meanwhile, a read was answered or reset at least every 5.2 s.
 const PATIENT = 'api-read-patient';
 // prettier-ignore
 test.each<readonly [string, string, (record: ScenarioRecord) => ScenarioRecord]>([
   ['inconclusive', 'all reads are slow', (record) => record],
   ['fail', 'a core is free', onIdleMachine],
-  ['fail', 'reads are quick', (record) => withSamples(record, PATIENT, [20, 40], ({ ok }) => ok && { durationMs: 100 })],
-  ['fail', 'no read is answered for 7 s', (record) => withSamples(record, PATIENT, [25, 27], ({ ok }) => ok && PENDING)],
+  ['fail', 'reads are quick', (record) => withSamples(record, PATIENT, [20, 40], () => ({ durationMs: 250 }))],
+  ['fail', 'no read is answered for 10 s', (record) => withSamples(record, PATIENT, [25, 34], () => PENDING)],
   ['fail', 'all reads are answered at once', (record) => withSamples(record, PATIENT, [20, 38], (_, sinceS) => ({ ok: true, failure: undefined, durationMs: 1000 * (18 - sinceS) }))],
   ['fail', 'they are refused', (record) => withSamples(record, 'api-vip-reused', [20, 40], ({ ok }) => !ok && { failure: 'refused', durationMs: 1 })],
 ])('requests that time out are judged %s if %s', (verdict, _, edit) => {

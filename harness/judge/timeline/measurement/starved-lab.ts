@@ -21,9 +21,10 @@ function witnessFor(record: ScenarioRecord, series: ProbeDefinition): Witness | 
   const { name, task, capability, timeoutMs } = series;
   if (task === 'new-pod') return { name, lateMs: timeoutMs / 2, maxPauseMs: 2 * timeoutMs };
   const patient = probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
-  // A read on an open connection is the cheapest request. Writes and new connections take several times as long.
+  // A read on an open connection is the cheapest request. Writes and new connections take a few times as long. Reads that are less
+  // late explain no timeout (test/fixtures/runs/cases/standby-takes-over-briefly.jsonl.gz).
   return patient && CAPABILITIES_THROUGH_VIP.has(capability)
-    ? { name: patient.definition.name, lateMs: timeoutMs / 10, maxPauseMs: MAX_API_PAUSE_MS }
+    ? { name: patient.definition.name, lateMs: timeoutMs / 4, maxPauseMs: MAX_API_PAUSE_MS }
     : undefined;
 }
 
@@ -36,12 +37,17 @@ export function starvedPeriods(record: ScenarioRecord, series: ProbeDefinition):
   const witness = witnessFor(record, series);
   if (!witness) return [];
   const endMs = ({ atMs, durationMs }: Sample): number => atMs + durationMs;
-  const isLate = ({ ok, durationMs }: Sample): boolean => ok && durationMs > witness.lateMs;
+  const isLate = ({ ok, failure, durationMs }: Sample): boolean =>
+    (ok || failure === 'reset') && durationMs > witness.lateMs;
   const answers = probeSeriesOf(record)
     .flatMap(({ definition: { name }, samples }) =>
-      samples.filter(({ ok }) => name === witness.name || (name === series.name && !ok)),
+      samples.filter((one) => {
+        // Other failures are not a matter of time, and end a period.
+        if (!one.ok && one.failure !== 'timeout' && one.failure !== 'reset')
+          return name === witness.name || name === series.name;
+        return name === witness.name && (one.ok || isLate(one));
+      }),
     )
-    .filter(({ failure }) => failure !== 'timeout' && failure !== 'reset')
     .toSorted((one, other) => endMs(one) - endMs(other));
   const saturated = cpuSaturatedPeriods(record);
   return answers.slice(1).flatMap((next, index) => {
