@@ -93,7 +93,8 @@ export async function surveyHostsAndApi({
   const isHealthPublic = await allowsAnonymousHealthCheck(observer, vip, kubernetes.version);
   const endpointName = knownName ?? (await findTlsServerName(clientFor(vip), vip.name));
   const names = {
-    ...(ownName !== serverName && ownName !== undefined && { serverName: ownName }),
+    // The name was given for the planned release. The release that really runs may imply none, while its certificates still need it.
+    ...(ownName !== undefined && { serverName: ownName }),
     ...(endpointName !== undefined && { endpointName }),
   };
   return { kubernetes, surveys, vip, apiPort, isHealthPublic, names };
