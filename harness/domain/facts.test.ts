@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { BALANCED, FOUND, STACKED } from '../../test/fixtures/runs/found-topology.ts';
 import { TOPOLOGY } from '../../test/fixtures/runs/good-run-plan.ts';
@@ -9,6 +10,7 @@ import {
   keepalivedConfPath,
   missingRequirement,
   nodeGraceMs,
+  PRINT_SERVERS_SHELL,
   releaseFactsOf,
   supervisorOf,
   systemdUnitOf,
@@ -108,4 +110,19 @@ describe('an attached cluster', () => {
     expect(missingRequirement(STACKED, ['own build'])).toContain('holdfast did not build this cluster');
     expect(missingRequirement(STACKED)).toBeUndefined();
   });
+});
+
+const SERVER = 'https://[fd00::21]:6443';
+const KUBECONFIG = { clusters: [{ cluster: { 'tls-server-name': 'api', server: SERVER }, name: 'one' }] };
+
+test.each([
+  [
+    'YAML',
+    `clusters:\n- cluster:\n    # server: https://old\n    tls-server-name: api\n    server: ${SERVER}\n`,
+  ],
+  ['YAML with quotes', `clusters:\n- cluster:\n    server: "${SERVER}" # the VIP\n`],
+  ['JSON', `${JSON.stringify(KUBECONFIG, undefined, 2)}\n`],
+  ['JSON in one line', `${JSON.stringify(KUBECONFIG)}\n`],
+])('the server is read from a kubeconfig in %s', (_, input) => {
+  expect(execSync(PRINT_SERVERS_SHELL, { input, encoding: 'utf8' })).toBe(`${SERVER}\n`);
 });

@@ -29,6 +29,9 @@ const OTHER_ADMIN_KUBECONFIGS = [...new Set(Object.values(DISTRIBUTIONS).map(({ 
 /** A kubeconfig made for holdfast, with fewer rights than the administrator's (fixtures/access/allow-holdfast.sh). */
 const HOLDFAST_KUBECONFIG_PATH = '/etc/kubernetes/holdfast.conf';
 
+/** A command that prints the servers of the kubeconfig in its argument, which may be YAML or JSON. */
+export const PRINT_SERVERS_SHELL = `sed -nE 's/^( *|[^#]*")server"?: *"?([^", ]*).*/\\2/p'`;
+
 /** A shell expression that expands to the path of the kubeconfig on a control-plane host of any distribution. */
 export const FIND_KUBECONFIG_SHELL = `$(for conf in ${HOLDFAST_KUBECONFIG_PATH} ${DEFAULT_ADMIN_KUBECONFIG} ${OTHER_ADMIN_KUBECONFIGS}; do [ ! -e $conf ] || break; conf=${DEFAULT_ADMIN_KUBECONFIG}; done; echo $conf)`;
 

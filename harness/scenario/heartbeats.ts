@@ -1,6 +1,6 @@
 // Keeps a fault in place until every node that it spares has shown whether it still reaches the API.
 import type { Description } from '../domain/description.ts';
-import { endpointPort, endpointUrl, nodeGraceMs } from '../domain/facts.ts';
+import { endpointPort, endpointUrl, nodeGraceMs, PRINT_SERVERS_SHELL } from '../domain/facts.ts';
 import type { Host } from '../hosts/host.ts';
 import { nodesSparedBy } from '../judge/timeline/heartbeats.ts';
 import type { SilentNodeExamined } from '../record/heartbeats.ts';
@@ -19,7 +19,7 @@ const API_AWAY_MS = 5_000;
 const MAX_EXAMINED_NODES = 3;
 
 /** Prints the server, curl's exit code, and a line for each connection. The arguments are a server and its default, and two ports. */
-const EXAMINE_SCRIPT = `server=\${1:-$(sed -n 's/^ *server: *//p' /etc/kubernetes/kubelet.conf 2> /dev/null | head -n 1)}
+const EXAMINE_SCRIPT = `server=\${1:-$(${PRINT_SERVERS_SHELL} /etc/kubernetes/kubelet.conf 2> /dev/null | head -n 1)}
 echo "\${server:=$2}"
 curl -sk --noproxy '*' -o /dev/null -m 5 "$server/version"; echo $?
 ss -Htnp state established "( dport = :$3 or dport = :$4 )" | sed -n 's/^[0-9]* *[0-9]* *[^ ]* *\\([^ ]*\\) *users:(("\\([^"]*\\)".*/\\2 \\1/p' | sort -u`;

@@ -11,7 +11,7 @@ import {
   STATIC_POD_FOLDERS,
   DISTRIBUTION_UNITS,
 } from '../../domain/distributions.ts';
-import { FIND_KUBECONFIG_SHELL } from '../../domain/facts.ts';
+import { FIND_KUBECONFIG_SHELL, PRINT_SERVERS_SHELL } from '../../domain/facts.ts';
 import { parseOutputSections } from '../sections.ts';
 import { KEEPALIVED_CONF_SHELL_FUNCTION } from './keepalived-reader.ts';
 import {
@@ -178,8 +178,8 @@ section redirects; iptables -t nat -S PREROUTING 2> /dev/null | grep -- '-j REDI
 nft list table ip ocp_nat 2> /dev/null | grep 'redirect to'
 section kubelet; kubelet=$(${staticPodPidsScript('kubelet')} | main)
 for conf in $([ -z "$kubelet" ] || tr '\\0' '\\n' < /proc/$kubelet/cmdline | option --kubeconfig) ${KUBELET_KUBECONFIG_PATHS}; do
-  [ ! -r "$conf" ] || { echo "$conf"; sed -n 's/^ *server: *//p' "$conf" | tr -d '"'; break; }; done
-section server; sed -n 's/^ *server: *//p' "${FIND_KUBECONFIG_SHELL}" 2> /dev/null
+  [ ! -r "$conf" ] || { echo "$conf"; ${PRINT_SERVERS_SHELL} "$conf"; break; }; done
+section server; ${PRINT_SERVERS_SHELL} "${FIND_KUBECONFIG_SHELL}" 2> /dev/null
 confs="/etc/keepalived/keepalived.conf $running_conf $(cat ${MANIFEST_GLOBS} 2> /dev/null | grep -o '/[^ "]*keepalived[^ "]*' | sort -u)"
 confs="$confs $(systemctl show -p ExecStart keepalived 2> /dev/null | grep -oE '(-f|--use-file)[ =][^ ;]+' | sed 's/^[^ =]*[ =]//')"
 for conf in $(for one in $confs; do if [ -d "$one" ]; then ls "$one"/*.conf 2> /dev/null; elif [ -f "$one" ]; then echo "$one"; fi; done | sort -u); do
