@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import {
+  capitalize,
   formatVerdictTimeRange,
   decimalsToTellFromLimit,
   formatRoundedTimeRange,
@@ -59,4 +60,11 @@ describe('the sentence of a verdict', () => {
       '0–199 ms',
     ]);
   });
+});
+
+test('the name of a host is not capitalized', () => {
+  expect(['worker-1 is silent', 'run 3 members'].map(capitalize)).toEqual([
+    'worker-1 is silent',
+    'Run 3 members',
+  ]);
 });

@@ -175,8 +175,9 @@ export function formatNameList(all: readonly string[]): string {
   return new Intl.ListFormat('en-GB').format(shown);
 }
 
+/** A first word with a digit is a name, such as worker-1, and keeps its spelling. */
 export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return /^\S*\d/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 export function withoutFullStop(text: string): string {
