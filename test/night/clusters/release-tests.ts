@@ -48,8 +48,8 @@ export function testRelease({ holdfast, state, reports, mirror }: ReleaseCluster
     expect(result).toMatchObject({ cleanliness: 'clean', run: { profile: `release-${VERSION}` } });
     // On a busy machine, the third host may have the VIP before the second.
     const moves = result.scenarios[0]?.vip.moves ?? [];
-    expect(moves[0]?.from).toBe('10-10-102-91.master');
-    expect(moves.at(-1)).toMatchObject({ from: '10-10-102-92.master', to: '10-10-102-91.master' });
+    const holders = [moves[0]?.from, ...moves.map(({ to }) => to)];
+    expect(holders.join().replaceAll(/10-10-102-|\.master/g, '')).toMatch(/^91,(93,)?92,91$/);
     const files = ['report.html', 'report.md', 'junit.xml', 'hosts/10-10-102-92.master/keepalived.log'];
     for (const file of files) {
       expect(existsSync(join(folder, file)), file).toBe(true);
