@@ -10,7 +10,7 @@ import type { ScenarioResult } from '../../harness/judge/result/result.ts';
 import { judgeScenario } from '../../harness/judge/assembly/judge.ts';
 import { starvedPeriods } from '../../harness/judge/timeline/measurement/starved-lab.ts';
 import { probeSeriesOf, recordEndMs } from '../../harness/judge/timeline/scenario-view.ts';
-import { spansOverlap } from '../../harness/judge/timeline/span.ts';
+import { clipSpans, spanLengthMs, spansOverlap, totalSpanMs } from '../../harness/judge/timeline/span.ts';
 import { isUndecided } from '../../harness/judge/result/verdict.ts';
 import { isAccepted } from '../../harness/judge/verdict/violations/violations.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
@@ -87,7 +87,11 @@ export function examine(record: ScenarioRecord, expected: Expected = {}): Examin
 }
 
 /** Whether other work took the cores, or the lab's or holdfast's own programs had to wait for one, at the time that the check is about. */
-function wasBusy(record: ScenarioRecord, { name, moment }: ScenarioResult['checks'][number]): boolean {
+function wasBusy(
+  record: ScenarioRecord,
+  { name, moment, explanation }: ScenarioResult['checks'][number],
+): boolean {
+  if (explanation.includes('The lab kept all cores of its machine busy')) return true;
   const samplers = samplersOf(record);
   const wasLate = (one: RecordedSampler): boolean =>
     one.noise.length > 0 && samplerNoiseProblems(record, one).length > 0;
@@ -96,8 +100,11 @@ function wasBusy(record: ScenarioRecord, { name, moment }: ScenarioResult['check
     .flatMap(({ from }) => slowOrFailedControlSamples(record, from))
     .map(({ atMs, durationMs }) => ({ fromMs: atMs, toMs: atMs + durationMs }));
   const time = { fromMs: moment?.fromMs ?? record.started.atMs, toMs: moment?.toMs ?? recordEndMs(record) };
-  const starved = probeSeriesOf(record).flatMap(({ definition }) => starvedPeriods(record, definition));
-  return [...overloadPeriods(record), ...starved, ...late].some((busy) => spansOverlap(busy, time));
+  const isMostlyStarved = probeSeriesOf(record).some(
+    ({ definition }) =>
+      2 * totalSpanMs(clipSpans(starvedPeriods(record, definition), time)) > spanLengthMs(time),
+  );
+  return isMostlyStarved || [...overloadPeriods(record), ...late].some((busy) => spansOverlap(busy, time));
 }
 
 /**

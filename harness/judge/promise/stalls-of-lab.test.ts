@@ -45,9 +45,10 @@ test.each<[string, string, Edit]>([
   ['if it did not wait', 'fail', samples('api-read-patient', [70, 82], { durationMs: 5 })],
   ['with a refusal', 'fail', samples('api-vip-reused', [77, 77.5], { ok: false, failure: 'refused' })],
   ['with an election', 'fail', besideStall({ type: 'etcd.member', host: 'cp-2', memberId: '1', term: 9 })],
+  // A starved lab moves its VIP by itself (cases/starved-after-repair).
   [
     'with a move of the VIP',
-    'fail',
+    'inconclusive',
     besideStall({ type: 'vip.address', host: 'cp-3', present: false, source: 'event' }),
   ],
 ])('%s, the verdict is %s', (_, verdict, edit) => {

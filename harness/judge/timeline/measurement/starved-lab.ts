@@ -1,8 +1,9 @@
 // The hosts of a lab share a few cores, so they can starve each other, which real hosts do not.
 import { CAPABILITIES_THROUGH_VIP } from '../../../record/capabilities.ts';
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../../record/events.ts';
+import { didEtcdElectLeader } from '../elections.ts';
 import { probeSeriesOf } from '../scenario-view.ts';
-import { clipSpans, type Span } from '../span.ts';
+import { clipSpans, type Span, spanLengthMs, spansOverlap } from '../span.ts';
 import { type BusyCpuPeriod, cpuSaturatedPeriods } from './machine.ts';
 
 /** etcd's request timeout. A pause of this length may be a wait for a lost member, and not for a CPU. */
@@ -15,17 +16,25 @@ interface Witness {
   readonly lateMs: number;
   /** If no answer arrives for this long, the service is not only slow. */
   readonly maxPauseMs: number;
+  /** Its requests that waited for more than a CPU. */
+  readonly blocked: readonly Sample[];
 }
 
 function witnessFor(record: ScenarioRecord, series: ProbeDefinition): Witness | undefined {
   const { name, task, capability, timeoutMs } = series;
-  if (task === 'new-pod') return { name, lateMs: timeoutMs / 2, maxPauseMs: 2 * timeoutMs };
+  if (task === 'new-pod') return { name, lateMs: timeoutMs / 2, maxPauseMs: 2 * timeoutMs, blocked: [] };
   const patient = probeSeriesOf(record).find(({ definition }) => definition.capability === 'api-latency');
-  // A read on an open connection is the cheapest request. Writes and new connections take a few times as long. Reads that are less
-  // late explain no timeout (test/fixtures/runs/cases/standby-takes-over-briefly.jsonl.gz).
-  return patient && CAPABILITIES_THROUGH_VIP.has(capability)
-    ? { name: patient.definition.name, lateMs: timeoutMs / 4, maxPauseMs: MAX_API_PAUSE_MS }
-    : undefined;
+  if (!patient || !CAPABILITIES_THROUGH_VIP.has(capability)) return undefined;
+  return {
+    name: patient.definition.name,
+    // A read on an open connection is the cheapest request. Writes and new connections take a few times as long. Reads that are less late
+    // explain no timeout (test/fixtures/runs/cases/standby-takes-over-briefly.jsonl.gz).
+    lateMs: timeoutMs / 4,
+    maxPauseMs: MAX_API_PAUSE_MS,
+    blocked: patient.samples.filter(
+      ({ failure, durationMs }) => failure === 'timeout' || durationMs >= MAX_API_PAUSE_MS,
+    ),
+  };
 }
 
 /**
@@ -52,8 +61,14 @@ export function starvedPeriods(record: ScenarioRecord, series: ProbeDefinition):
   const saturated = cpuSaturatedPeriods(record);
   return answers.slice(1).flatMap((next, index) => {
     const last = answers[index] ?? next;
-    const isSlow = isLate(last) && isLate(next) && endMs(next) - endMs(last) < witness.maxPauseMs;
-    return isSlow ? clipSpans(saturated, { fromMs: endMs(last), toMs: endMs(next) }) : [];
+    const time = { fromMs: endMs(last), toMs: endMs(next) };
+    const isOnlySlow =
+      isLate(last) &&
+      isLate(next) &&
+      spanLengthMs(time) < witness.maxPauseMs &&
+      !witness.blocked.some((one) => spansOverlap({ fromMs: one.atMs, toMs: endMs(one) }, time)) &&
+      didEtcdElectLeader(record, time) !== true;
+    return isOnlySlow ? clipSpans(saturated, time) : [];
   });
 }
 
