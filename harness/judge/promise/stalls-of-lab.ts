@@ -53,7 +53,7 @@ export function judgeIgnoringLabStalls(
     (one) => clipSpans(overloaded, one).length === 0,
   );
   const ifStarved = judgePromise(part, promised, [...overloaded, ...starved]);
-  return ifStarved.verdict === 'fail' ? withStalls : withoutFreeCores(ifStarved);
+  return ifStarved.verdict === 'fail' ? ifStarved : withoutFreeCores(ifStarved);
 }
 
 function withoutFreeCores(judged: PromiseVerdict): PromiseVerdict {

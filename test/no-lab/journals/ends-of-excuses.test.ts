@@ -226,6 +226,13 @@ test.each<readonly [string, string, (record: ScenarioRecord) => ScenarioRecord]>
   expect(verdictOf(edit(caseRecord('starved-after-repair')))).toBe(verdict);
 });
 
+test('beside a starved time, the outage that fails is the one that it does not explain', () => {
+  const record = failing(caseRecord('starved-after-repair'), 'api-vip-reused', [46, 53]);
+  const { verdict, moment } = promiseAt(record, 'api-vip-reused', 46);
+  expect(verdict).toBe('fail');
+  expect(secondsSinceFault(record, moment?.fromMs ?? NaN)).toBeGreaterThan(40);
+});
+
 test('an unready apiserver is excused only if it accepted the next write', () => {
   const record = caseRecord('serves-before-it-is-ready');
   const isExcused = (one: ScenarioRecord): boolean =>
