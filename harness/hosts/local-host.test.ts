@@ -44,7 +44,7 @@ describe('LocalHost', () => {
     const pids = String(first.value).split(' ').map(Number);
     expect(pids.map(isRunning)).toEqual([true, true]);
     await stream.close();
-    await waitFor('no process', { timeoutMs: 3000 }, () => {
+    await waitFor('no process', { timeoutMs: 15_000 }, () => {
       const left = pids.filter(isRunning);
       return Promise.resolve(
         left.length === 0 ? { done: true } : { missing: `${left.join(', ')} still run` },

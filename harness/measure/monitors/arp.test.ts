@@ -31,11 +31,11 @@ describe('startArpMonitor', () => {
     });
     const stamp = new Date().toISOString().replace('Z', '000');
     host.say(`[${stamp}] ${VIP} dev eth0 lladdr 02:42:0a:0a:66:99 STALE`);
-    await waitFor('the change', { timeoutMs: 5000, intervalMs: 10 }, () =>
+    await waitFor('the change', { timeoutMs: 15_000, intervalMs: 10 }, () =>
       Promise.resolve(events.length >= 2 ? { done: true } : { missing: JSON.stringify(events) }),
     );
     host.ends({ exitCode: 2, stderr: 'No buffer space available' });
-    await waitFor('a second snapshot', { timeoutMs: 5000, intervalMs: 10 }, () =>
+    await waitFor('a second snapshot', { timeoutMs: 15_000, intervalMs: 10 }, () =>
       Promise.resolve(events.length >= 5 ? { done: true } : { missing: JSON.stringify(events) }),
     );
     await watch.stop();

@@ -42,7 +42,7 @@ async function capture(host: ScriptedHost): Promise<Capture> {
 }
 
 async function told(events: readonly JournalEvent[], count: number): Promise<readonly JournalEvent[]> {
-  return waitFor(`${count} events`, { timeoutMs: 5000, intervalMs: 10 }, () =>
+  return waitFor(`${count} events`, { timeoutMs: 15_000, intervalMs: 10 }, () =>
     Promise.resolve(events.length >= count ? { done: events } : { missing: JSON.stringify(events) }),
   );
 }

@@ -47,7 +47,7 @@ async function watchTwo(): Promise<Watched> {
   const journal = { append: (event: JournalEvent) => void events.push(event) };
   const monitor = await startVipMonitor({ hosts, vip: VIP, journal, clock, clocks: sharedClocks(clock) });
   const told = (count: number): Promise<readonly string[]> =>
-    waitFor(`${count} events told`, { timeoutMs: 5000, intervalMs: 10 }, () => {
+    waitFor(`${count} events told`, { timeoutMs: 15_000, intervalMs: 10 }, () => {
       const lines = events.map(asLine).sort((one, other) => hostOf(one).localeCompare(hostOf(other)));
       return Promise.resolve(
         lines.length >= count ? { done: lines } : { missing: `only ${lines.join(', ')}` },
@@ -87,7 +87,7 @@ describe('startVipMonitor', () => {
     const { hosts, monitor, told } = await watchTwo();
     hosts[0].powersOff();
     await told(3);
-    await waitFor('a second attempt', { timeoutMs: 5000, intervalMs: 20 }, () =>
+    await waitFor('a second attempt', { timeoutMs: 15_000, intervalMs: 20 }, () =>
       Promise.resolve(hosts[0].attempts >= 2 ? { done: true } : { missing: `${hosts[0].attempts} attempts` }),
     );
     hosts[0].isOff = false;

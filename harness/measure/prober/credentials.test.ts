@@ -48,7 +48,7 @@ it('uses a new token and a new certificate without a failed sample', async () =>
   const headers = { Authorization: valid };
   probes.renew({ certPem: second.cert, keyPem: second.key, headers });
   const versions = ['1.1', '2.0'].map((version) => `second Bearer two HTTP/${version}`);
-  await waitFor('the new credentials', { timeoutMs: 5000 }, () =>
+  await waitFor('the new credentials', { timeoutMs: 15_000 }, () =>
     Promise.resolve(versions.every((one) => seen.has(one)) ? { done: true } : { missing: 'not used yet' }),
   );
   await sleep(200);

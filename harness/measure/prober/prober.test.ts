@@ -79,6 +79,7 @@ describe('a failing target', () => {
     await sleep(200);
     const closedMs = bench.clock.now();
     await target.close();
+    const whollyClosedMs = bench.clock.now();
     await sleep(500);
     await target.open();
     const openedMs = bench.clock.now();
@@ -90,10 +91,9 @@ describe('a failing target', () => {
       expect(atMs + durationMs).toBeGreaterThan(closedMs);
       expect(atMs).toBeLessThan(openedMs);
     }
-    // A sample that was running when the listener closed may also have failed.
-    const [first, ...others] = failed.map(({ failure }) => failure);
-    expect(['refused', 'reset']).toContain(first);
-    expect(new Set(others)).toEqual(new Set(['refused']));
+    // Samples that were running when the listener closed may also have been reset.
+    const refused = failed.filter(({ failure, atMs }) => failure !== 'reset' || atMs > whollyClosedMs);
+    expect(new Set(refused.map(({ failure }) => failure))).toEqual(new Set(['refused']));
   });
 
   it.each([

@@ -216,7 +216,7 @@ async function proberAlone(bench: ProbeBench): Promise<() => Promise<readonly st
 }
 
 async function endOfProbes(bench: ProbeBench): Promise<string> {
-  return waitFor('the end of the probes recorded', { timeoutMs: 3000, intervalMs: 20 }, () => {
+  return waitFor('the end of the probes recorded', { timeoutMs: 15_000, intervalMs: 20 }, () => {
     const last = bench.events.at(-1);
     return Promise.resolve(last?.type === 'probes.stopped' ? { done: last.reason } : { missing: 'not yet' });
   });

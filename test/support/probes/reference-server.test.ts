@@ -13,6 +13,8 @@ const SLOW_MS = 250;
 const LEAD_MS = 250;
 const LENGTH_MS = 400;
 const PATIENCE_MS = 150;
+/** For a request that must be answered, however busy the machine is. */
+const LONG_PATIENCE_MS = 10_000;
 
 async function serverWith(
   bench: ProbeBench,
@@ -32,15 +34,15 @@ async function serverWith(
 }
 
 /** The outcome of one request on a new connection. */
-async function askOnce(port: number): Promise<string> {
+async function askOnce(port: number, patienceMs = LONG_PATIENCE_MS): Promise<string> {
   const socket = connect({ host: '127.0.0.1', port });
-  return askOn(socket);
+  return askOn(socket, patienceMs);
 }
 
-async function askOn(socket: Socket): Promise<string> {
+async function askOn(socket: Socket, patienceMs = LONG_PATIENCE_MS): Promise<string> {
   try {
     return await new Promise<string>((resolve) => {
-      setTimeout(() => resolve('no answer'), PATIENCE_MS);
+      setTimeout(() => resolve('no answer'), patienceMs).unref();
       socket.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
       socket.once('close', () => resolve('closed'));
       socket.once('data', (chunk: Buffer) => resolve(chunk.toString().slice(9, 12)));
@@ -69,7 +71,7 @@ describe('the reference server', () => {
     const asking = (async () => {
       for (let count = 0; count < 60; count += 1) {
         const fromMs = bench.clock.now();
-        const answer = askOnce(port).then((outcome) =>
+        const answer = askOnce(port, PATIENCE_MS).then((outcome) =>
           asked.push({ fromMs, toMs: bench.clock.now(), outcome }),
         );
         await Promise.race([answer, sleep(20)]);

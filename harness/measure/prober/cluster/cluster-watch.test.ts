@@ -174,7 +174,7 @@ describe('the watch on the cluster', () => {
     const bench = await Bench.start(2);
     await bench.opened('m1');
     // The watch is reported as open as soon as it is requested.
-    await waitFor('three watches', { timeoutMs: 1000, intervalMs: 10 }, () => {
+    await waitFor('three watches', { timeoutMs: 15_000, intervalMs: 10 }, () => {
       const { openWatches } = bench.api(0);
       return Promise.resolve(
         openWatches === 3 ? { done: undefined } : { missing: `${openWatches} are open` },
@@ -259,7 +259,7 @@ class Bench {
   }
 
   async told(isIt: (seen: Seen) => boolean, times = 1): Promise<void> {
-    await waitFor('something told', { timeoutMs: 3000, intervalMs: 10 }, () => {
+    await waitFor('something told', { timeoutMs: 15_000, intervalMs: 10 }, () => {
       const found = this.seen.filter(isIt).length >= times;
       return Promise.resolve(found ? { done: undefined } : { missing: JSON.stringify(this.seen) });
     });

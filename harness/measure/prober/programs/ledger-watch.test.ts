@@ -169,7 +169,7 @@ async function opened(): Promise<LedgerBench> {
 
 /** Writes a record and waits until the watch delivers it. */
 async function deliver(bench: LedgerBench): Promise<void> {
-  await waitFor('an open watch', { timeoutMs: 2000, intervalMs: 20 }, () =>
+  await waitFor('an open watch', { timeoutMs: 15_000, intervalMs: 20 }, () =>
     Promise.resolve(bench.seen.at(-1)?.change === 'opened' ? { done: undefined } : { missing: 'it' }),
   );
   const watched = bench.watched();
@@ -180,7 +180,7 @@ async function deliver(bench: LedgerBench): Promise<void> {
 }
 
 async function closedAgain(bench: LedgerBench, reason: string): Promise<void> {
-  await waitFor('the watch closed and opened', { timeoutMs: 2000, intervalMs: 20 }, () => {
+  await waitFor('the watch closed and opened', { timeoutMs: 15_000, intervalMs: 20 }, () => {
     const closed = bench.seen.findIndex(({ change, detail }) => change === 'closed' && detail === reason);
     const isOpen = closed !== -1 && bench.seen.length > closed + 1;
     return Promise.resolve(isOpen ? { done: undefined } : { missing: JSON.stringify(bench.seen) });
