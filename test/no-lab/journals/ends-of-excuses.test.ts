@@ -233,6 +233,16 @@ test('beside a starved time, the outage that fails is the one that it does not e
   expect(secondsSinceFault(record, moment?.fromMs ?? NaN)).toBeGreaterThan(40);
 });
 
+test('a question may stay unanswered only if a fault began while it was asked', () => {
+  const record = caseRecord('fault-during-the-questions');
+  const askedLater = (shiftMs: number): ScenarioRecord =>
+    changed(record, (event) =>
+      event.type === 'survivor.asked' ? { ...event, fromMs: event.fromMs + shiftMs } : event,
+    );
+  // The fault was complete 110 ms after the round began.
+  expect([100, 120].map(askedLater).map(verdictOf)).toEqual(['pass', 'fail']);
+});
+
 test('an unready apiserver is excused only if it accepted the next write', () => {
   const record = caseRecord('serves-before-it-is-ready');
   const isExcused = (one: ScenarioRecord): boolean =>

@@ -1,4 +1,5 @@
 // Checks that the host that takes over in a failover can do everything that the lost host did.
+import type { ScenarioRecord } from '../../../record/events.ts';
 import { pluralize, formatNameList, joinAsSentences } from '../../../util/text.ts';
 import { type Check, pass } from '../check.ts';
 import { FAILED_TEST_TEXTS } from '../../../lint/defects/failed-test-texts.ts';
@@ -18,7 +19,11 @@ export const survivorDidItsJob = {
       ...one,
       answers: one.answers.filter(
         ({ kind, about, outcome }) =>
-          outcome === 'ok' || kind !== 'kubelet' || !isKubeletStarting(record, about, one.fromMs),
+          outcome === 'ok' ||
+          !(
+            hasFaultBegun(record, one) ||
+            (kind === 'kubelet' && isKubeletStarting(record, about, one.fromMs))
+          ),
       ),
     }));
     const failures = [
@@ -70,3 +75,13 @@ export const survivorDidItsJob = {
     );
   },
 } as const satisfies Check;
+
+/**
+ * The questions leave out what the active faults break. A fault that begins while they are asked may break more, and has its own round
+ * later (test/fixtures/runs/cases/fault-during-the-questions.jsonl.gz).
+ */
+function hasFaultBegun({ events }: ScenarioRecord, round: { fromMs: number; atMs: number }): boolean {
+  return eventsOfType(events, 'fault.injected').some(
+    ({ fromMs, toMs }) => toMs > round.fromMs && fromMs < round.atMs,
+  );
+}
