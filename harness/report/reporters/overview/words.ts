@@ -117,7 +117,8 @@ export function plainLength(cost: FailureCost, limitMs?: number): string {
   const time = plainTime(ms);
   if (ms > cost.lowerMs) return `at most ${time}`;
   if (limitMs !== undefined && ms > limitMs && time === plainTime(limitMs)) return `just over ${time}`;
-  return cost.upperMs === undefined ? `at least ${time}` : time;
+  if (cost.upperMs !== undefined) return time;
+  return ms === 0 ? 'an unknown time' : `at least ${time}`;
 }
 
 /**
