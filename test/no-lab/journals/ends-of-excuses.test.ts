@@ -233,7 +233,7 @@ test('beside a starved time, the outage that fails is the one that it does not e
   expect(secondsSinceFault(record, moment?.fromMs ?? NaN)).toBeGreaterThan(40);
 });
 
-test('a question may stay unanswered only if a fault began while it was asked', () => {
+test('a kubelet may be silent only if a fault stopped it while it was asked', () => {
   const record = caseRecord('fault-during-the-questions');
   const askedLater = (shiftMs: number): ScenarioRecord =>
     changed(record, (event) =>

@@ -1,4 +1,5 @@
 // Checks that the host that takes over in a failover can do everything that the lost host did.
+import { damageFromFaults } from '../../../model/damage.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { pluralize, formatNameList, joinAsSentences } from '../../../util/text.ts';
 import { type Check, pass } from '../check.ts';
@@ -6,7 +7,7 @@ import { FAILED_TEST_TEXTS } from '../../../lint/defects/failed-test-texts.ts';
 import { isKubeletStarting } from '../../timeline/heartbeats.ts';
 import { triggeredDefects } from '../../timeline/triggered-defects.ts';
 import { overloadPeriods, inconclusiveIfOverloaded } from '../../timeline/measurement/machine.ts';
-import { eventsOfType } from '../../timeline/scenario-view.ts';
+import { eventsOfType, injectedFaults } from '../../timeline/scenario-view.ts';
 import { worstVerdict } from '../../result/verdict.ts';
 
 export const survivorDidItsJob = {
@@ -20,10 +21,8 @@ export const survivorDidItsJob = {
       answers: one.answers.filter(
         ({ kind, about, outcome }) =>
           outcome === 'ok' ||
-          !(
-            hasFaultBegun(record, one) ||
-            (kind === 'kubelet' && isKubeletStarting(record, about, one.fromMs))
-          ),
+          kind !== 'kubelet' ||
+          !(isKubeletStarting(record, about, one.fromMs) || isStoppedDuring(record, about, one)),
       ),
     }));
     const failures = [
@@ -77,11 +76,18 @@ export const survivorDidItsJob = {
 } as const satisfies Check;
 
 /**
- * The questions leave out what the active faults break. A fault that begins while they are asked may break more, and has its own round
- * later (test/fixtures/runs/cases/fault-during-the-questions.jsonl.gz).
+ * The questions leave out the kubelets that active faults have stopped, but a further fault can begin while they are asked
+ * (test/fixtures/runs/cases/fault-during-the-questions.jsonl.gz).
  */
-function hasFaultBegun({ events }: ScenarioRecord, round: { fromMs: number; atMs: number }): boolean {
-  return eventsOfType(events, 'fault.injected').some(
-    ({ fromMs, toMs }) => toMs > round.fromMs && fromMs < round.atMs,
+function isStoppedDuring(
+  record: ScenarioRecord,
+  node: string,
+  round: { fromMs: number; atMs: number },
+): boolean {
+  return injectedFaults(record).some(
+    ({ prepared, injected }) =>
+      injected.toMs > round.fromMs &&
+      injected.fromMs < round.atMs &&
+      !damageFromFaults(prepared).runsProcess(node, 'kubelet'),
   );
 }
