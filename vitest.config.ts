@@ -25,7 +25,6 @@ const uncachedScenarios: Plugin = {
 
 /** These compare with real time, and can fail beside tests that keep the cores busy at the same priority. */
 const TIMED = [
-  'fixtures/guard/*.test.ts',
   'harness/kube/client.test.ts',
   'harness/faults/process/children.test.ts',
   'harness/hosts/{local-host,pod-access/units,watchdog/*}.test.ts',
