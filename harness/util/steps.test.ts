@@ -9,7 +9,7 @@ function step(name: string, needs: readonly string[], durationMs = 5): StepWithD
   return {
     name,
     needs,
-    timeoutMs: 1000,
+    timeoutMs: 15_000,
     run: async (log) => {
       log.push(`${name} begins`);
       await sleep(durationMs);
@@ -19,7 +19,7 @@ function step(name: string, needs: readonly string[], durationMs = 5): StepWithD
 }
 
 function failing(name: string, needs: readonly string[] = []): StepWithDependencies<Log> {
-  return { name, needs, timeoutMs: 1000, run: () => Promise.reject(new Error('host a: exit code 1')) };
+  return { name, needs, timeoutMs: 15_000, run: () => Promise.reject(new Error('host a: exit code 1')) };
 }
 
 describe('running steps', () => {

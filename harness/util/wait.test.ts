@@ -7,11 +7,12 @@ import { WaitTimeoutError } from './errors.ts';
 import { TimeoutAbortReason, waitFor, withTimeoutSignal, withTimeout } from './wait.ts';
 
 const quick = { timeoutMs: 200, intervalMs: 5 };
+const patient = { timeoutMs: 15_000, intervalMs: 5 };
 
 describe('waiting for a state', () => {
   it('repeats until the attempt is done and returns its value', async () => {
     let asked = 0;
-    const value = await waitFor('the third answer', quick, () => {
+    const value = await waitFor('the third answer', patient, () => {
       asked += 1;
       return Promise.resolve(asked < 3 ? { missing: 'too early' } : { done: asked });
     });
@@ -20,7 +21,7 @@ describe('waiting for a state', () => {
 
   it('repeats after errors, including TypeErrors', async () => {
     let asked = 0;
-    const value = await waitFor('no more errors', quick, () => {
+    const value = await waitFor('no more errors', patient, () => {
       asked += 1;
       return asked < 3 ? Promise.reject(new TypeError('fetch failed')) : Promise.resolve({ done: 'up' });
     });

@@ -13,10 +13,14 @@ import { recordFunctionSamples } from './function-samples.ts';
 const ORDERS = defineFunctionProbe('orders', { intervalMs: 20, timeoutMs: 300 });
 const clock = createRunClock(clockOriginNow());
 
+/** Waits for that many samples which begin after the call. */
+type Sampled = (count: number) => Promise<void>;
+
 /** Records a function, as the recorder does for one scenario. */
 async function record(
   call: ProbeFunction,
-  scenario: (sampler: FunctionSampler) => Promise<unknown> = () => sleep(100),
+  scenario: (sampled: Sampled, sampler: FunctionSampler) => Promise<unknown> = (sampled) => sampled(3),
+  timeoutMs = ORDERS.timeoutMs,
 ) {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-functions-'));
   const sampler = new FunctionSampler(join(folder, 'socket'));
@@ -24,23 +28,34 @@ async function record(
     sampler.close();
     rmSync(folder, { recursive: true });
   });
-  sampler.add(ORDERS, call);
+  sampler.add({ ...ORDERS, timeoutMs }, call);
   const [events, offered] = [new Array<JournalEvent>(), await sampler.offer()];
   if (!offered) throw new Error('no probe is offered');
   const recording = await recordFunctionSamples(offered, { append: (event) => events.push(event) }, clock);
-  await scenario(sampler);
+  const samples = (): Sample[] => events.filter((event) => event.type === 'sample');
+  await scenario(async (count) => {
+    const fromMs = clock.now();
+    await expect
+      .poll(() => samples().filter(({ atMs }) => atMs > fromMs).length)
+      .toBeGreaterThanOrEqual(count);
+  }, sampler);
   await recording.close();
-  return { events, samples: events.filter((event): event is Sample => event.type === 'sample') };
+  return { events, samples: samples() };
 }
 
 test('calls overlap, have the time of their start, and those in flight are waited for', async () => {
   const startsMs: number[] = [];
-  const { samples } = await record(() => (startsMs.push(clock.now()), sleep(200)));
-  expect(samples.length).toBeGreaterThan(2);
+  const { samples } = await record(() => (startsMs.push(clock.now()), sleep(200)), undefined, 10_000);
+  // The first calls may have ended before the recorder connected.
+  const ofSamplesMs = startsMs.filter((startMs) => startMs >= (samples[0]?.atMs ?? NaN));
   for (const [index, { ok, atMs, durationMs }] of samples.entries()) {
     expect([ok, durationMs > 190]).toEqual([true, true]);
-    expect(Math.abs(atMs - (startsMs[index] ?? NaN))).toBeLessThan(50);
+    expect(atMs).toBeLessThanOrEqual((ofSamplesMs[index] ?? NaN) + 0.001);
   }
+  const overlaps = ({ atMs, durationMs }: Sample, index: number): boolean =>
+    atMs + durationMs > (samples[index + 1]?.atMs ?? Infinity);
+  expect(samples.some(overlaps)).toBe(true);
+  expect(samples.length).toBeGreaterThan(3);
 });
 
 test.each<[string, ProbeFunction, Partial<Sample>]>([
@@ -60,11 +75,11 @@ test.each<[string, ProbeFunction, Partial<Sample>]>([
 
 test('a blocked process has missing samples, and none that failed', async () => {
   const { events, samples } = await record(
-    () => sleep(100),
-    async () => {
-      await sleep(200);
+    () => sleep(40),
+    async (sampled) => {
+      await sampled(2);
       execFileSync('sleep', ['0.7']);
-      await sleep(200);
+      await sampled(2);
     },
   );
   expect(samples.filter(({ ok }) => !ok)).toEqual([]);
@@ -73,26 +88,26 @@ test('a blocked process has missing samples, and none that failed', async () => 
   expect(Math.max(...gapsMs)).toBeGreaterThan(690);
 });
 
-test('failures count again soon after a stall', async () => {
-  const { samples } = await record(
+test('failures count again after a stall', async () => {
+  const { events } = await record(
     () => Promise.reject(new Error('down')),
-    async () => {
+    async (sampled) => {
       execFileSync('sleep', ['0.7']);
-      await sleep(600);
+      await sampled(1);
     },
   );
-  expect(samples.at(-1)?.atMs).toBeGreaterThan(clock.now() - 300);
+  expect(events.map(({ type }) => type).join()).toMatch(/sample\.discarded,sample(,|$)/);
 });
 
 test('a second function of the same name replaces the first, and a new name waits for the next scenario', async () => {
   let calls = 0;
   const { samples } = await record(
     () => (calls += 1),
-    async (sampler) => {
+    async (sampled, sampler) => {
       sampler.add(ORDERS, () => Promise.reject(new Error('second')));
       sampler.add({ ...ORDERS, name: 'later' }, () => undefined);
       calls = 0;
-      await sleep(100);
+      await sampled(3);
     },
   );
   expect([calls, samples.at(-1)?.detail]).toEqual([0, 'second']);

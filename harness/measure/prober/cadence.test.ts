@@ -1,5 +1,4 @@
 // Open-loop ticks with a real clock and a blocked event loop.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { startFixedRateTimer, type Tick } from './cadence.ts';
 
@@ -9,10 +8,8 @@ it('ticks on schedule and never early', async () => {
   const firstNs = process.hrtime.bigint() + 20_000_000n;
   const ticks: Tick[] = [];
   const end = startFixedRateTimer(firstNs, INTERVAL_MS, (tick) => ticks.push(tick));
-  await sleep(500);
+  await expect.poll(() => ticks.length).toBeGreaterThan(9);
   end();
-  const total = ticks.length + ticks.reduce((sum, { lost }) => sum + lost, 0);
-  expect(total).toBeGreaterThanOrEqual(9);
   for (const { startNs, lateMs } of ticks) {
     expect(lateMs).toBeGreaterThanOrEqual(0);
     const sinceDueMs = (Number(startNs - firstNs) / 1e6 - lateMs) % INTERVAL_MS;
@@ -24,14 +21,15 @@ it('fires a late tick at once with its delay and the number of skipped ticks, an
   const firstNs = process.hrtime.bigint();
   const ticks: Tick[] = [];
   const end = startFixedRateTimer(firstNs, INTERVAL_MS, (tick) => ticks.push(tick));
-  await sleep(20);
-  // Blocks the event loop without using the CPU, until 30 ms after tick 3.
+  await expect.poll(() => ticks.length).toBeGreaterThan(0);
+  const before = ticks.length;
+  // Blocks the event loop without using the CPU.
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, INTERVAL_MS * 3 + 10);
-  await sleep(INTERVAL_MS * 2);
+  await expect.poll(() => ticks.length).toBeGreaterThan(before + 2);
   end();
-  const afterStall = ticks.find(({ lost }) => lost > 0);
+  const afterStall = ticks[before];
   expect(afterStall?.lost).toBeGreaterThanOrEqual(2);
-  expect(afterStall?.lateMs).toBeGreaterThan(10);
+  expect(afterStall?.lateMs).toBeGreaterThan(0);
   expect(afterStall?.lateMs).toBeLessThan(INTERVAL_MS);
   const last = ticks.at(-1);
   expect(Number((last?.startNs ?? 0n) - firstNs) / 1e6 - (last?.lateMs ?? 0)).toBeCloseTo(

@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { createSecureServer, type Http2ServerRequest } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { waitFor } from '../../util/wait.ts';
 import { makeCertificate } from '../../../test/support/probes/scripted-servers.ts';
@@ -51,10 +50,10 @@ it('uses a new token and a new certificate without a failed sample', async () =>
   await waitFor('the new credentials', { timeoutMs: 15_000 }, () =>
     Promise.resolve(versions.every((one) => seen.has(one)) ? { done: true } : { missing: 'not used yet' }),
   );
-  await sleep(200);
+  await bench.sampled(2);
   seen.clear();
   const renewedMs = bench.clock.now();
-  await sleep(300);
+  await bench.sampled(3);
   await probes.stop();
   expect(seen).toEqual(new Set(versions));
   const later = bench.samples().filter(({ atMs }) => atMs > renewedMs);

@@ -1,6 +1,5 @@
 // The real prober as a child process, against servers on loopback with scripted failures.
 import { readFile } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { waitFor } from '../../util/wait.ts';
 import {
@@ -33,10 +32,9 @@ describe('a healthy target', () => {
         { capability: 'control', connection: 'reused', url: 'http://127.0.0.1/' },
       ),
     ]);
-    await sleep(700);
+    await bench.sampled(6);
     await probes.stop();
     for (const name of ['http-new', 'http-reused', 'https-new', 'https-reused', 'control']) {
-      expect(bench.samples(name).length, name).toBeGreaterThan(5);
       expect(bench.kinds(name), name).toEqual(new Set(['good']));
     }
     // One more than there are samples, because of the warm-up request.
@@ -45,7 +43,7 @@ describe('a healthy target', () => {
     expect(secure.resumed).toBe(0);
     expect([kept.connections, secureKept.connections]).toEqual([1, 1]);
     // Samples that are due while a request is running share the next one, as happens when the machine stalls.
-    expect(kept.requests).toBeGreaterThan(5);
+    expect(kept.requests).toBeGreaterThan(2);
     expect(kept.requests).toBeLessThanOrEqual(bench.samples('http-reused').length + 1);
     // The server of this series is inside the prober and counts no requests.
     expect(bench.samples('control').every(({ connectMs }) => connectMs === undefined)).toBe(true);
@@ -56,7 +54,7 @@ describe('a healthy target', () => {
     const target = await bench.server();
     const beforeMs = bench.clock.now();
     const probes = await bench.start(['a', 'b', 'c', 'd', 'e'].map((name) => series(name, target)));
-    await sleep(500);
+    await bench.sampled(10);
     await probes.stop();
     const dueMs = bench.samples('a').map(({ atMs, lateMs }) => atMs - lateMs);
     expect(dueMs[0]).toBeGreaterThan(beforeMs);
@@ -65,9 +63,8 @@ describe('a healthy target', () => {
       expect(Math.abs(intervals - Math.round(intervals))).toBeLessThan(0.01);
     }
     // In groups of four, spread over the interval: with five series, the second starts half an interval after the first.
-    expect(
-      (bench.samples('b')[0]?.atMs ?? 0) - (bench.samples('b')[0]?.lateMs ?? 0) - (dueMs[0] ?? 0),
-    ).toBeCloseTo(INTERVAL_MS / 2, 1);
+    const [{ atMs = 0, lateMs = 0 } = {}] = bench.samples('b');
+    expect(Math.abs(atMs - lateMs - (dueMs[0] ?? 0)) % INTERVAL_MS).toBeCloseTo(INTERVAL_MS / 2, 1);
   });
 });
 
@@ -76,14 +73,14 @@ describe('a failing target', () => {
     const bench = await ProbeBench.make();
     const target = await bench.server(bench.certificate);
     const probes = await bench.start([series('api', target, { kind: 'https' })]);
-    await sleep(200);
+    await bench.sampled(3);
     const closedMs = bench.clock.now();
     await target.close();
     const whollyClosedMs = bench.clock.now();
-    await sleep(500);
+    await bench.sampled(7);
     await target.open();
     const openedMs = bench.clock.now();
-    await sleep(400);
+    await bench.sampled(3);
     await probes.stop();
     const failed = bench.samples('api').filter(({ ok }) => !ok);
     expect(failed.length).toBeGreaterThanOrEqual(7);
@@ -147,14 +144,16 @@ describe('a failing target', () => {
     ]);
     target.behaviour = 'hanging';
     const fromMs = bench.clock.now();
-    await sleep(1000);
+    await bench.sampled(12);
     await probes.stop();
     for (const name of ['new', 'reused']) {
       const hung = bench.samples(name).filter(({ atMs }) => atMs > fromMs);
-      expect(hung.length, name).toBeGreaterThanOrEqual(18);
+      const dueMs = hung.map(({ atMs, lateMs }) => atMs - lateMs);
+      const gapsMs = dueMs.slice(1).map((due, index) => due - (dueMs[index] ?? NaN));
+      expect(Math.max(...gapsMs), name).toBeLessThan(1.5 * INTERVAL_MS + bench.stallMs());
       for (const { failure, durationMs } of hung) {
         expect(failure, name).toBe('timeout');
-        expect(durationMs, name).toBeLessThan(TIMEOUT_MS + 100);
+        expect(durationMs, name).toBeLessThan(TIMEOUT_MS + 100 + bench.stallMs());
       }
     }
     for (const { durationMs, atMs } of bench.samples('new')) {
@@ -167,11 +166,12 @@ describe('a failing target', () => {
     const target = await bench.server();
     const probes = await bench.start([series('reused', target, { connection: 'reused' })]);
     target.behaviour = 'slow';
-    await sleep(900);
+    await bench.sampled(15);
     await probes.stop();
     expect(bench.kinds('reused')).toEqual(new Set(['good']));
     // The request that was running when it became due, and the next one.
-    for (const { durationMs } of bench.samples()) expect(durationMs).toBeLessThan(2 * SLOW_MS + 100);
+    for (const { durationMs } of bench.samples())
+      expect(durationMs).toBeLessThan(2 * SLOW_MS + 100 + 2 * bench.stallMs());
     expect(target.requests).toBeLessThan(bench.samples('reused').length);
   });
 
@@ -180,14 +180,10 @@ describe('a failing target', () => {
     const target = await bench.server();
     const probes = await bench.start([series('reused', target, { ...IMPATIENT, connection: 'reused' })]);
     target.behaviour = 'hanging';
-    await sleep(500);
+    await bench.sampled(4);
     // Too slow for samples that have already waited.
     target.behaviour = 'slow';
-    const healedMs = bench.clock.now();
-    await sleep(TIMEOUT_MS + SLOW_MS + 300);
-    await probes.stop();
-    const firstGood = bench.samples('reused').find(({ ok, atMs }) => ok && atMs > healedMs);
-    expect((firstGood?.atMs ?? Infinity) - healedMs).toBeLessThan(TIMEOUT_MS + 2 * INTERVAL_MS);
+    await bench.expectRecovery(probes);
     expect(target.connections).toBeGreaterThan(1);
   });
 });

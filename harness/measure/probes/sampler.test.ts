@@ -14,7 +14,7 @@ describe('the prober', () => {
     const bench = await ProbeBench.make();
     const target = await bench.server();
     const probes = await bench.start([series('a', target)]);
-    await sleep(300);
+    await bench.sampled(5);
     await probes.stop();
     const noise = bench.noise();
     expect(noise.length).toBeGreaterThan(0);
@@ -36,11 +36,12 @@ describe('the prober', () => {
     const bench = await ProbeBench.make();
     const target = await bench.server();
     const probes = await bench.start([series('a', target)]);
+    await bench.sampled(2);
     const pid = bench.host.pids[0] ?? 0;
     process.kill(pid, 'SIGSTOP');
     await sleep(500);
     process.kill(pid, 'SIGCONT');
-    await sleep(200);
+    await bench.sampled(2);
     await probes.stop();
     const noise = bench.noise();
     expect(noise.reduce((sum, { lost }) => sum + lost, 0)).toBeGreaterThanOrEqual(8);
@@ -52,7 +53,8 @@ describe('the prober', () => {
     const target = await bench.server();
     const probes = await bench.start([series('a', target, IMPATIENT)]);
     target.behaviour = 'hanging';
-    await sleep(150);
+    const { requests } = target;
+    await expect.poll(() => target.requests).toBeGreaterThan(requests);
     await probes.stop();
     await probes.stop();
     expect(bench.samples('a').filter(({ failure }) => failure === 'timeout').length).toBeGreaterThan(0);
@@ -74,8 +76,8 @@ describe('the prober', () => {
 
   it('ends by itself at its maximum duration', async () => {
     const bench = await ProbeBench.make();
-    await bench.start([series('a', await bench.server())], { maxDurationMs: 600 });
-    expect(await endOfProbes(bench)).toBe('maximum duration of 600 ms reached');
+    await bench.start([series('a', await bench.server())], { maxDurationMs: 2_000 });
+    expect(await endOfProbes(bench)).toBe('maximum duration of 2.0 s reached');
   });
 
   it.each(['standard input', 'SIGTERM'])('ends with %s', async (order) => {

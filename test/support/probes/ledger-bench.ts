@@ -12,7 +12,8 @@ import { type ApiObject, ScriptedApi } from './scripted-api.ts';
 import { type Certificate, makeCertificate } from './scripted-servers.ts';
 
 export const CONFIG_MAPS = '/api/v1/namespaces/holdfast/configmaps';
-export const LEDGER_TIMEOUT_MS = 250;
+/** For a test that waits for a timeout. */
+export const LEDGER_TIMEOUT_MS = 1_000;
 
 type WatchSeen = Extract<ProberEvent, { type: 'watch' }>;
 
@@ -22,10 +23,10 @@ export class LedgerBench {
   readonly watch: SeriesProgram;
   readonly seen: WatchSeen[] = [];
 
-  static async make(): Promise<LedgerBench> {
+  static async make(timeoutMs = 10_000): Promise<LedgerBench> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-ledger-'));
     const certificate = await makeCertificate(folder, 'apiserver');
-    const bench = new LedgerBench(certificate, await ScriptedApi.start(certificate));
+    const bench = new LedgerBench(certificate, await ScriptedApi.start(certificate), timeoutMs);
     onTestFinished(async () => {
       await bench.watch.stop?.();
       await bench.api.close();
@@ -34,10 +35,10 @@ export class LedgerBench {
     return bench;
   }
 
-  private constructor(certificate: Certificate, api: ScriptedApi) {
+  private constructor(certificate: Certificate, api: ScriptedApi, timeoutMs: number) {
     this.api = api;
     const config: ProberConfig = {
-      probes: [definition(api, 'append'), definition(api, 'watch')],
+      probes: [definition(api, 'append', timeoutMs), definition(api, 'watch', timeoutMs)],
       caPem: certificate.cert,
       client: { certPem: certificate.cert, keyPem: certificate.key },
       ledger: { id: 'try', keys: 3 },
@@ -79,14 +80,14 @@ function tick(): { readonly startNs: bigint; readonly lateMs: number; readonly l
   return { startNs: process.hrtime.bigint(), lateMs: 0, lost: 0 };
 }
 
-function definition({ url }: ScriptedApi, task: 'append' | 'watch'): ProbeDefinition {
+function definition({ url }: ScriptedApi, task: 'append' | 'watch', timeoutMs: number): ProbeDefinition {
   return {
     name: task === 'append' ? 'api-write' : 'api-watch',
     kind: 'https',
     url: `${url}${CONFIG_MAPS}`,
     connection: 'reused',
     intervalMs: 50,
-    timeoutMs: LEDGER_TIMEOUT_MS,
+    timeoutMs,
     capability: task === 'append' ? 'api-write' : 'api-watch',
     authenticated: true,
     task,

@@ -3,6 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { expect, onTestFinished } from 'vitest';
 import {
   type ProbesOptions,
@@ -37,6 +38,7 @@ export class ProbeBench {
   /** Trusted by the series. */
   readonly certificate: Certificate;
   readonly host;
+  readonly #delays = monitorEventLoopDelay();
 
   static async make(): Promise<ProbeBench> {
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-probes-'));
@@ -48,7 +50,9 @@ export class ProbeBench {
     this.certificate = certificate;
     this.host = localHost(folder);
     this.scope.push({ name: 'folder', timeoutMs: 2000, undo: () => rm(folder, { recursive: true }) });
+    this.#delays.enable();
     onTestFinished(async () => {
+      this.#delays.disable();
       expect(await this.scope.close()).toEqual([]);
     });
   }
@@ -89,6 +93,32 @@ export class ProbeBench {
       .filter((event) => event.type === 'sample')
       .filter((sample) => probe === undefined || sample.probe === probe)
       .sort((a, b) => a.atMs - b.atMs);
+  }
+
+  /** Waits until every series has that many samples which began after this call. A busy machine takes longer for them. */
+  async sampled(count: number): Promise<void> {
+    const fromMs = this.clock.now();
+    const names = [...new Set(this.samples().map(({ probe }) => probe))];
+    const fewest = (): number =>
+      Math.min(...names.map((name) => this.samples(name).filter(({ atMs }) => atMs > fromMs).length));
+    await expect.poll(fewest).toBeGreaterThanOrEqual(count);
+  }
+
+  /** The longest stall of the prober or of the servers, which run in this process. A limit on a duration must allow for it. */
+  stallMs(): number {
+    const ownMs = this.#delays.max / 1e6;
+    return Math.max(ownMs, ...this.noise().map(({ eventLoopStallMsMax }) => eventLoopStallMsMax));
+  }
+
+  /** Stops the probes after the next good sample, which must begin within one timeout. */
+  async expectRecovery(probes: RunningProbes): Promise<void> {
+    const healedMs = this.clock.now();
+    const firstGood = (): Sample | undefined => this.samples().find(({ ok, atMs }) => ok && atMs > healedMs);
+    await expect.poll(firstGood).toBeDefined();
+    await probes.stop();
+    // A stall of half a timeout makes a slow answer too late, which costs another timeout.
+    const limitMs = TIMEOUT_MS + 2 * INTERVAL_MS + 3 * this.stallMs();
+    expect((firstGood()?.atMs ?? Infinity) - healedMs).toBeLessThan(limitMs);
   }
 
   /** All outcomes of the series. */

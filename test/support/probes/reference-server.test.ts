@@ -9,10 +9,11 @@ import { ProbeBench } from './probe-bench.ts';
 import type { OutageKind, Protocol } from './reference-server-lines.ts';
 import { type ReferenceServer, startReferenceServer } from './reference-server.ts';
 
-const SLOW_MS = 250;
+// Long enough that requests fit into each phase, even if the machine stalls.
+const SLOW_MS = 1_500;
 const LEAD_MS = 250;
-const LENGTH_MS = 400;
-const PATIENCE_MS = 150;
+const LENGTH_MS = 2_000;
+const PATIENCE_MS = 700;
 /** For a request that must be answered, however busy the machine is. */
 const LONG_PATIENCE_MS = 10_000;
 
@@ -68,19 +69,14 @@ describe('the reference server', () => {
     expect(await askOnce(port)).toBe('200');
     const performed = server.perform(bench.clock);
     const asked: { readonly fromMs: number; readonly toMs: number; readonly outcome: string }[] = [];
-    const asking = (async () => {
-      for (let count = 0; count < 60; count += 1) {
-        const fromMs = bench.clock.now();
-        const answer = askOnce(port, PATIENCE_MS).then((outcome) =>
-          asked.push({ fromMs, toMs: bench.clock.now(), outcome }),
-        );
-        await Promise.race([answer, sleep(20)]);
-        await sleep(5);
-      }
-      await sleep(PATIENCE_MS);
-    })();
-    const [outage] = await performed;
-    await asking;
+    const ask = async (patienceMs: number): Promise<void> => {
+      const fromMs = bench.clock.now();
+      const answer = await askOnce(port, patienceMs);
+      asked.push({ fromMs, toMs: bench.clock.now(), outcome: answer });
+    };
+    const asking = setInterval(() => void ask(PATIENCE_MS), 25);
+    const [outage] = await performed.finally(() => clearInterval(asking));
+    for (let count = 0; count < 4; count += 1) await ask(LONG_PATIENCE_MS);
 
     if (!outage) throw new Error('no outage was performed');
     const { begin, end, affectedFromMs } = outage;
@@ -102,7 +98,7 @@ describe('the reference server', () => {
     const bench = await ProbeBench.make();
     const { server, port } = await serverWith(bench, 'slow');
     const performed = server.perform(bench.clock);
-    await sleep(LEAD_MS + 100);
+    await sleep(LEAD_MS + PATIENCE_MS);
     const askedMs = bench.clock.now();
     const socket = connect({ host: '127.0.0.1', port });
     socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');

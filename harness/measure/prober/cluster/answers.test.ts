@@ -2,7 +2,6 @@
 import { X509Certificate } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { ProbeBench, series } from '../../../../test/support/probes/probe-bench.ts';
 import { makeCertificate } from '../../../../test/support/probes/scripted-servers.ts';
@@ -27,7 +26,7 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
       series('new', server, secure),
       series('reused', server, { ...secure, connection: 'reused' }),
     ]);
-    await sleep(200);
+    await bench.sampled(3);
     await probes.stop();
     for (const sample of bench.samples('new')) {
       expect(phasesOf(sample)).toEqual([true, true, true]);
@@ -69,7 +68,7 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
       ],
       { servers, caPem },
     );
-    await sleep(200);
+    await bench.sampled(3);
     await probes.stop();
     const answered = (name: string): ReadonlySet<string | undefined> =>
       new Set(bench.samples(name).map(({ answeredBy }) => answeredBy));
@@ -144,7 +143,7 @@ describe.each(PROTOCOLS)('a sample over HTTP/%s', (version, protocol) => {
       ],
       { client: { certPem: client.cert, keyPem: client.key } },
     );
-    await sleep(200);
+    await bench.sampled(3);
     await probes.stop();
     expect(bench.kinds('admin new')).toEqual(new Set(['good']));
     expect(bench.kinds('admin kept')).toEqual(new Set(['good']));

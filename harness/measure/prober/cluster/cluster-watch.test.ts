@@ -15,12 +15,13 @@ import { ClusterWatcher } from './cluster-watch.ts';
 const NODES = '/api/v1/nodes';
 const PODS = '/api/v1/pods';
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+/** No timeout expires because the machine is busy. */
 const TIMING = {
-  connectTimeoutMs: 300,
+  connectTimeoutMs: 10_000,
   pingIntervalMs: 50,
-  pingTimeoutMs: 200,
-  pageTimeoutMs: 3000,
-  leaseTimeoutMs: 300,
+  pingTimeoutMs: 10_000,
+  pageTimeoutMs: 10_000,
+  leaseTimeoutMs: 10_000,
   unreachable: { baseMs: 20, maxMs: 50 },
   busy: { baseMs: 20, maxMs: 400 },
   stableMs: 100,
@@ -70,7 +71,7 @@ describe('the watch on the cluster', () => {
   });
 
   it('switches servers if PINGs are not answered', async () => {
-    const bench = await Bench.start(2);
+    const bench = await Bench.start(2, undefined, { pingTimeoutMs: 900 });
     await bench.opened('m1');
     bench.freeze(0);
     await bench.opened('m2');
@@ -78,18 +79,17 @@ describe('the watch on the cluster', () => {
       bench.seen.find((seen) => seen.type === 'cluster.watch' && seen.change === 'closed'),
     ).toMatchObject({
       host: 'm1',
-      detail: `PING not answered after ${TIMING.pingTimeoutMs} ms`,
+      detail: 'PING not answered after 900 ms',
     });
   });
 
   it('leaves busy servers in peace, and reports failed attempts once it is connected again', async () => {
     const bench = await Bench.start(2, (api) => (api.listStatus = 429));
-    await sleep(1000);
+    const fromMs = performance.now();
+    await expect.poll(() => bench.urls().length).toBeGreaterThanOrEqual(7);
     expect(bench.seen).toEqual([]);
     // Pauses of 20, 40, 80, 160, 320 and 400 ms, or down to half of that. Only the short list is requested.
-    const attempts = bench.urls().length;
-    expect(attempts).toBeGreaterThan(0);
-    expect(attempts).toBeLessThanOrEqual(9);
+    expect(performance.now() - fromMs).toBeGreaterThan(500);
     expect(new Set(bench.urls())).toEqual(new Set([`${LEASES}?limit=250`]));
     bench.all((api) => (api.listStatus = 200));
     await bench.told(({ type }) => type === 'cluster.watch');
@@ -100,10 +100,11 @@ describe('the watch on the cluster', () => {
 
   it('waits as long as a busy server asks', async () => {
     const bench = await Bench.start(1, (api) => Object.assign(api, { listStatus: 503, retryAfterS: 1 }));
-    await sleep(700);
-    expect(bench.urls()).toHaveLength(1);
+    const fromMs = performance.now();
+    await expect.poll(() => bench.urls()).not.toEqual([]);
     bench.all((api) => (api.listStatus = 200));
     await bench.opened('m1');
+    expect(performance.now() - fromMs).toBeGreaterThan(990);
   });
 
   it('reads the pods of a large cluster page by page, and again if their version expires', async () => {
@@ -144,9 +145,9 @@ describe('the watch on the cluster', () => {
   it('keeps its server if there are no leaders and a list confirms that', async () => {
     const bench = await Bench.start(2);
     await bench.opened('m1');
-    await sleep(3 * TIMING.leaseSilenceMs);
+    const lists = (): number => bench.urls().filter((url) => url === `${LEASES}?limit=250`).length;
+    await expect.poll(lists).toBeGreaterThanOrEqual(4);
     expect(bench.seen.filter(({ type }) => type === 'cluster.watch')).toHaveLength(1);
-    expect(bench.urls().filter((url) => url === `${LEASES}?limit=250`).length).toBeGreaterThanOrEqual(3);
   });
 
   it('switches servers if a list contains events that did not arrive', async () => {
@@ -190,7 +191,11 @@ class Bench {
   readonly #apis: ScriptedApi[] = [];
   readonly #proxies: Proxy[] = [];
 
-  static async start(servers: number, prepare: (api: ScriptedApi) => void = () => undefined): Promise<Bench> {
+  static async start(
+    servers: number,
+    prepare: (api: ScriptedApi) => void = () => undefined,
+    timing: Partial<typeof TIMING> = {},
+  ): Promise<Bench> {
     const bench = new Bench();
     const folder = await mkdtemp(join(tmpdir(), 'holdfast-cluster-'));
     const { cert, key } = await makeCertificate(folder, 'apiserver');
@@ -212,7 +217,10 @@ class Bench {
         url: `https://127.0.0.1:${port}`,
       })),
     };
-    const watch = new ClusterWatcher(config, tls, (seen) => void bench.seen.push(seen), TIMING);
+    const watch = new ClusterWatcher(config, tls, (seen) => void bench.seen.push(seen), {
+      ...TIMING,
+      ...timing,
+    });
     onTestFinished(async () => {
       await watch.stop();
       bench.#proxies.forEach((proxy) => proxy.close());

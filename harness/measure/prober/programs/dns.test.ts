@@ -1,5 +1,4 @@
 // The real prober against a small UDP server with known answers.
-import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { IMPATIENT, ProbeBench, series, TIMEOUT_MS } from '../../../../test/support/probes/probe-bench.ts';
 import type { ScriptedDnsServer } from '../../../../test/support/probes/scripted-servers.ts';
@@ -19,7 +18,7 @@ describe('a DNS server', () => {
     const bench = await ProbeBench.make();
     const server = await bench.dnsServer();
     const probes = await bench.start([dns('dns', server)]);
-    await sleep(300);
+    await bench.sampled(5);
     await probes.stop();
     expect(bench.kinds('dns')).toEqual(new Set(['good']));
     // One more than there are samples, because of the warm-up request.
@@ -63,7 +62,7 @@ describe('a DNS server', () => {
     expect(bench.kinds('dns')).toEqual(new Set(['timeout']));
     for (const { durationMs } of bench.samples('dns')) {
       expect(durationMs).toBeGreaterThanOrEqual(TIMEOUT_MS - 2);
-      expect(durationMs).toBeLessThan(TIMEOUT_MS + 100);
+      expect(durationMs).toBeLessThan(TIMEOUT_MS + 100 + bench.stallMs());
     }
     expect(server.queries).toBe(bench.samples('dns').length + 1);
   });

@@ -14,7 +14,7 @@ const OTHER = '13739691515156219947';
 describe('an etcd member', () => {
   it('is healthy as long as it reports that', async () => {
     const { take, member } = await started();
-    expect(await take()).not.toHaveProperty('f', 'status');
+    expect(await take()).not.toHaveProperty('failure');
     member.health = [503, '{"health":"false"}'];
     expect(await take()).toMatchObject({ failure: 'status', status: 503 });
     member.health = [200, '{"health":"false"}'];

@@ -15,12 +15,12 @@ describe("the ledger's watch", () => {
       durationMs: expect.any(Number) as number,
       firstByteMs: expect.any(Number) as number,
     });
-    expect(reading).not.toHaveProperty('f');
+    expect(reading).not.toHaveProperty('failure');
     expect((reading?.durationMs ?? 0) - (reading?.firstByteMs ?? 0)).toBeGreaterThanOrEqual(55);
   });
 
   it('ignores a record whose write started before the tick', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     bench.api.mute = true;
     await bench.append();
     const watched = bench.watched();
@@ -33,7 +33,7 @@ describe("the ledger's watch", () => {
   });
 
   it('fails with the number of an acknowledged record that was not delivered', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     bench.api.mute = true;
     const watched = bench.watched();
     await bench.append();
@@ -44,7 +44,7 @@ describe("the ledger's watch", () => {
   });
 
   it('fails if no write was acknowledged', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     bench.api.create = 503;
     const watched = bench.watched();
     await bench.append();
@@ -55,7 +55,7 @@ describe("the ledger's watch", () => {
   });
 
   it('does not wait for a write that can no longer come', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     bench.api.mute = true;
     const withWrite = bench.watched();
     await bench.append();
@@ -66,7 +66,7 @@ describe("the ledger's watch", () => {
   });
 
   it('has no sample without a write within the timeout', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     expect(await bench.watched()).toBeUndefined();
   });
 
@@ -82,7 +82,7 @@ describe("the ledger's watch", () => {
       const during = bench.watched();
       await bench.append();
       bench.api.mute = false;
-      expect(await during).not.toHaveProperty('f');
+      expect(await during).not.toHaveProperty('failure');
       expect(bench.seen.map(({ change }) => change)).toEqual(['opened', 'closed', 'opened']);
       expect(bench.seen[1]?.detail).toBe(how === 'end' ? 'ended by the server' : 'ECONNRESET');
       expect(bench.seen[2]?.detail).toMatch(/^after a gap of [\d.]+ m?s; attempts: \d+/);
@@ -92,7 +92,7 @@ describe("the ledger's watch", () => {
   );
 
   it('is reopened if an acknowledged record is overdue by a full timeout', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     bench.api.mute = true;
     await bench.append();
     await sleep(LEDGER_TIMEOUT_MS + 50);
@@ -100,16 +100,16 @@ describe("the ledger's watch", () => {
     const watched = bench.watched();
     expect(bench.seen.at(-1)).toMatchObject({
       change: 'closed',
-      detail: `silent: record 1 was acknowledged more than ${LEDGER_TIMEOUT_MS} ms ago`,
+      detail: 'silent: record 1 was acknowledged more than 1.0 s ago',
     });
     bench.api.mute = false;
     await bench.append();
-    expect(await watched).not.toHaveProperty('f');
+    expect(await watched).not.toHaveProperty('failure');
     expect(bench.seen.map(({ change }) => change)).toEqual(['opened', 'closed', 'opened']);
   });
 
   it('stays open without events', async () => {
-    const bench = await opened();
+    const bench = await opened(LEDGER_TIMEOUT_MS);
     await deliver(bench);
     bench.api.create = 503;
     await bench.append();
@@ -129,7 +129,8 @@ describe("the ledger's watch", () => {
   });
 
   it('limits the rate of attempts if it is rejected, and its samples contain the reason', async () => {
-    const bench = await LedgerBench.make();
+    const bench = await LedgerBench.make(LEDGER_TIMEOUT_MS);
+    const fromMs = performance.now();
     bench.api.watchStatus = 403;
     await bench.watch.warmUp?.();
     const watched = bench.watched();
@@ -138,10 +139,9 @@ describe("the ledger's watch", () => {
       failure: 'timeout',
       detail: 'record 1 was acknowledged but not delivered; the watch is not open (HTTP status 403)',
     });
-    await sleep(250);
-    const attempts = bench.api.urls.filter((url) => url.includes('watch=1')).length;
-    expect(attempts).toBeGreaterThan(2);
-    expect(attempts).toBeLessThanOrEqual(7);
+    const attempts = (): number => bench.api.urls.filter((url) => url.includes('watch=1')).length;
+    await expect.poll(attempts).toBeGreaterThan(2);
+    expect(attempts()).toBeLessThan(2 + (performance.now() - fromMs) / 100);
     bench.api.watchStatus = 200;
     await deliver(bench);
     expect(bench.seen.map(({ change }) => change)).toEqual(['opened']);
@@ -151,16 +151,16 @@ describe("the ledger's watch", () => {
   it('waits as long as a busy server asks', async () => {
     const bench = await LedgerBench.make();
     Object.assign(bench.api, { watchStatus: 429, retryAfterS: 1 });
+    const fromMs = performance.now();
     await bench.watch.warmUp?.();
-    await sleep(500);
-    expect(bench.api.urls.filter((url) => url.includes('watch=1'))).toHaveLength(1);
     bench.api.watchStatus = 200;
     await deliver(bench);
+    expect(performance.now() - fromMs).toBeGreaterThan(990);
   });
 });
 
-async function opened(): Promise<LedgerBench> {
-  const bench = await LedgerBench.make();
+async function opened(timeoutMs?: number): Promise<LedgerBench> {
+  const bench = await LedgerBench.make(timeoutMs);
   await bench.writer.warmUp?.();
   await bench.watch.warmUp?.();
   expect(bench.seen.map(({ change }) => change)).toEqual(['opened']);
@@ -176,7 +176,7 @@ async function deliver(bench: LedgerBench): Promise<void> {
   await bench.append();
   const reading = await watched;
   expect(reading).toBeDefined();
-  expect(reading).not.toHaveProperty('f');
+  expect(reading).not.toHaveProperty('failure');
 }
 
 async function closedAgain(bench: LedgerBench, reason: string): Promise<void> {

@@ -1,6 +1,6 @@
 // The ledger writer against an API with scripted responses.
 import { describe, expect, it } from 'vitest';
-import { LedgerBench } from '../../../../test/support/probes/ledger-bench.ts';
+import { LEDGER_TIMEOUT_MS, LedgerBench } from '../../../../test/support/probes/ledger-bench.ts';
 import type { LedgerAppend } from '../../../record/events.ts';
 
 describe('the writer of the ledger', () => {
@@ -60,7 +60,7 @@ describe('the writer of the ledger', () => {
   it.each(['lost', 'written, unanswered'] as const)(
     'reports a record without a response as indeterminate (%s)',
     async (script) => {
-      const bench = await LedgerBench.make();
+      const bench = await LedgerBench.make(LEDGER_TIMEOUT_MS);
       bench.api.create = script;
       expect(await bench.append()).toMatchObject({
         failure: 'timeout',
@@ -94,7 +94,7 @@ describe('the writer of the ledger', () => {
   });
 
   it('reports records that were never sent as refused, and never retries', async () => {
-    const bench = await LedgerBench.make();
+    const bench = await LedgerBench.make(LEDGER_TIMEOUT_MS);
     bench.api.create = 'written, unanswered';
     const readings = await Promise.all([1, 2, 3, 4, 5, 6].map(() => bench.append()));
     // Three keys with one connection each, on which the second record waits for the first.

@@ -1,15 +1,8 @@
 // The real prober against HTTP/2 servers on loopback with scripted failures.
 import type { AddressInfo } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { createServer } from 'node:tls';
 import { describe, expect, it } from 'vitest';
-import {
-  IMPATIENT,
-  INTERVAL_MS,
-  ProbeBench,
-  series,
-  TIMEOUT_MS,
-} from '../../../../test/support/probes/probe-bench.ts';
+import { IMPATIENT, ProbeBench, series, TIMEOUT_MS } from '../../../../test/support/probes/probe-bench.ts';
 import {
   makeCertificate,
   type ScriptedServer,
@@ -29,7 +22,7 @@ describe('a healthy HTTP/2 server', () => {
     const fresh = await bench.server(bench.certificate, { http2: true });
     const kept = await bench.server(bench.certificate, { http2: true });
     const probes = await bench.start([h2('new', fresh), h2('reused', kept, { connection: 'reused' })]);
-    await sleep(500);
+    await bench.sampled(6);
     await probes.stop();
     expect(bench.kinds('new')).toEqual(new Set(['good']));
     expect(bench.kinds('reused')).toEqual(new Set(['good']));
@@ -43,16 +36,18 @@ describe('a healthy HTTP/2 server', () => {
   it('that is slow answers samples on a persistent connection concurrently', async () => {
     const bench = await ProbeBench.make();
     const server = await bench.server(bench.certificate, { http2: true });
-    const probes = await bench.start([h2('reused', server, { connection: 'reused', timeoutMs: 1000 })]);
+    const probes = await bench.start([h2('reused', server, { connection: 'reused' })]);
     server.behaviour = 'slow';
     const slowMs = bench.clock.now();
-    await sleep(1200);
+    await bench.sampled(20);
     await probes.stop();
     expect(bench.kinds('reused')).toEqual(new Set(['good']));
-    // Sequentially, three would become due for each answered one, and the last ones would time out.
+    // Sequentially, three would become due for each answered one, and the last ones would wait for seconds.
     const slow = bench.samples('reused').filter(({ atMs }) => atMs > slowMs);
-    expect(slow.length).toBeGreaterThan(8);
-    for (const { durationMs } of slow) expect(durationMs).toBeGreaterThanOrEqual(SLOW_MS - 2);
+    for (const { durationMs } of slow) {
+      expect(durationMs).toBeGreaterThanOrEqual(SLOW_MS - 2);
+      expect(durationMs).toBeLessThan(1000 + bench.stallMs());
+    }
     expect(server.connections).toBe(1);
   });
 
@@ -61,10 +56,10 @@ describe('a healthy HTTP/2 server', () => {
     const server = await bench.server(bench.certificate, { http2: true });
     const probes = await bench.start([h2('reused', server, { connection: 'reused' })]);
     server.behaviour = 'slow';
-    await sleep(300);
+    await bench.sampled(3);
     const before = server.connections;
     server.goAway();
-    await sleep(400);
+    await bench.sampled(3);
     await probes.stop();
     expect(bench.kinds('reused')).toEqual(new Set(['good']));
     expect(server.connections).toBe(before + 1);
@@ -76,7 +71,7 @@ it('repeats a request that GOAWAY refused on a new connection', async () => {
   const server = await bench.server(bench.certificate, { http2: true });
   server.behaviour = 'going away';
   const probes = await bench.start([h2('reused', server, { connection: 'reused' })]);
-  await sleep(500);
+  await bench.sampled(6);
   await probes.stop();
   expect(bench.kinds('reused')).toEqual(new Set(['good']));
   expect(server.connections).toBe(bench.samples('reused').length + 1);
@@ -144,14 +139,16 @@ describe('a failing HTTP/2 server', () => {
     const probes = await bench.start([h2('reused', server, { connection: 'reused' })]);
     await server.close();
     const closedMs = bench.clock.now();
-    await sleep(300);
+    await bench.sampled(3);
     const openedMs = bench.clock.now();
     await server.open();
-    await sleep(300);
+    await bench.sampled(3);
     await probes.stop();
     const between = bench
       .samples('reused')
-      .filter(({ atMs }) => atMs > closedMs + INTERVAL_MS && atMs < openedMs - INTERVAL_MS);
+      .filter(({ atMs, durationMs }) => atMs > closedMs && atMs + durationMs < openedMs)
+      // The first may not have noticed yet that its connection is closed.
+      .slice(1);
     expect(new Set(between.map(({ failure }) => failure))).toEqual(new Set(['refused']));
     expect(bench.samples('reused').at(-1)?.ok).toBe(true);
     expect(server.connections).toBe(2);
@@ -162,32 +159,28 @@ describe('a failing HTTP/2 server', () => {
     const server = await bench.server(bench.certificate, { http2: true });
     const probes = await bench.start([h2('reused', server, { ...IMPATIENT, connection: 'reused' })]);
     server.behaviour = 'hanging';
-    await sleep(2.5 * TIMEOUT_MS);
+    await expect.poll(() => server.connections).toBeGreaterThan(2);
     server.behaviour = 'slow';
-    const healedMs = bench.clock.now();
-    await sleep(TIMEOUT_MS + SLOW_MS + 300);
-    await probes.stop();
+    await bench.expectRecovery(probes);
     const failed = bench.samples('reused').filter(({ ok }) => !ok);
     expect(new Set(failed.map(({ failure }) => failure))).toEqual(new Set(['timeout']));
-    for (const { durationMs } of failed) expect(durationMs).toBeLessThan(TIMEOUT_MS + 100);
+    for (const { durationMs } of failed) expect(durationMs).toBeLessThan(TIMEOUT_MS + 100 + bench.stallMs());
     expect(failed.some(({ detail }) => detail?.includes('timed out with an earlier request'))).toBe(true);
-    const firstGood = bench.samples('reused').find(({ ok, atMs }) => ok && atMs > healedMs);
-    expect((firstGood?.atMs ?? Infinity) - healedMs).toBeLessThan(TIMEOUT_MS + 2 * INTERVAL_MS);
-    expect(server.connections).toBeGreaterThan(2);
   });
 
   it('that answers only some requests keeps its connection, and only the others fail', async () => {
     const bench = await ProbeBench.make();
     const server = await bench.server(bench.certificate, { http2: true });
-    const probes = await bench.start([h2('reused', server, { ...IMPATIENT, connection: 'reused' })]);
+    // A stall of a whole timeout would rightly cost the connection.
+    const timeoutMs = 1_500;
+    const probes = await bench.start([h2('reused', server, { timeoutMs, connection: 'reused' })]);
     server.behaviour = 'half hanging';
-    await sleep(3 * TIMEOUT_MS);
+    await expect.poll(() => bench.samples().filter(({ ok }) => !ok).length).toBeGreaterThan(4);
     await probes.stop();
     const failed = bench.samples('reused').filter(({ ok }) => !ok);
-    expect(failed.length).toBeGreaterThan(4);
     for (const { failure, durationMs } of failed) {
       expect(failure).toBe('timeout');
-      expect(durationMs).toBeGreaterThanOrEqual(TIMEOUT_MS - 2);
+      expect(durationMs).toBeGreaterThanOrEqual(timeoutMs - 2);
     }
     expect(server.connections).toBe(1);
   });
