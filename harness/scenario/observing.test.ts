@@ -4,7 +4,7 @@ import type { SnapshotWithDesign } from '../domain/snapshot.ts';
 import type { DescribedTopology } from '../domain/topology/topology.ts';
 import { steadyCluster } from '../model/steady-cluster.ts';
 import type { FaultEffect, ProbeDefinition } from '../record/events.ts';
-import { type LiveFault, LiveState } from '../record/live-state.ts';
+import { type LiveFault, type LiveSeries, LiveState } from '../record/live-state.ts';
 import { awaitVipMove, waitForOutageToEnd, waitForNewPodsToRun } from './observing.ts';
 
 const lease = { name: 'plndr-cp-lock', durationS: 0.2, retryPeriodS: 0.01 };
@@ -35,12 +35,18 @@ describe('a fault stays in force', () => {
     {
       cluster = { design: BALANCED },
       clientProbes = [],
-    }: { cluster?: SnapshotWithDesign; clientProbes?: readonly ProbeDefinition[] } = {},
+      failingSinceMs = 0,
+    }: {
+      cluster?: SnapshotWithDesign;
+      clientProbes?: readonly ProbeDefinition[];
+      failingSinceMs?: number;
+    } = {},
   ): Promise<number> {
     let nowMs = fromMs;
     const live = {
       instances: [],
       clientProbes,
+      series: new Map(clientProbes.map(({ name }) => [name, { failingSinceMs } as LiveSeries])),
       faults: new Map([['fault', { effect, injectedMs: 0, injectionMs } as LiveFault]]),
       get clientFailedMs() {
         return Math.min(nowMs, failingUntilMs);
@@ -56,6 +62,18 @@ describe('a fault stays in force', () => {
 
   test('no longer than the limit', async () => {
     expect(await lastedMs({ hostsDown: ['cp-1'] }, 103_000, Infinity)).toBe(104_000);
+  });
+
+  test.each([
+    ['beyond the limit, while an outage that began late covers most of it', 30_000, 109_000],
+    ['no longer for an outage that has only just begun', 100_000, 104_000],
+  ])('%s', async (_, failingSinceMs, untilMs) => {
+    const clientProbes = [
+      { name: 'api-write', intervalMs: 100, timeoutMs: 1_000, connection: 'new' } as ProbeDefinition,
+    ];
+    expect(
+      await lastedMs({ hostsDown: ['cp-1'] }, 103_000, 106_000, 0, { clientProbes, failingSinceMs }),
+    ).toBe(untilMs);
   });
 
   test('longer by the time of its injection, which the judge does not count', async () => {

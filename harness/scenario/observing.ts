@@ -46,7 +46,7 @@ export async function waitForOutageToEnd(
   {
     live,
     signal,
-  }: Omit<LiveWaitContext<'clientFailedMs' | 'clientProbes' | 'faults' | 'instances'>, 'topology'>,
+  }: Omit<LiveWaitContext<'clientFailedMs' | 'clientProbes' | 'faults' | 'instances' | 'series'>, 'topology'>,
   cluster: SnapshotWithDesign,
   now: () => number,
   hasFailed: (injectedMs: number) => boolean = () => false,
@@ -61,18 +61,30 @@ export async function waitForOutageToEnd(
   const limitMs = (writes && allowedOutageMs(writes)) ?? (mayRecover ? userLimitMs() : undefined) ?? 0;
   const probes = live.clientProbes;
   const marginMs = Math.max(CLIENT_NOTICE_MARGIN_MS, ...probes.map(probeDetectionMs));
-  const timeoutMs = injectedMs + injectionMs + limitMs + marginMs - now();
-  if (limitMs === 0 || timeoutMs <= 0) return;
+  const [fromMs, dueMs] = [now(), injectedMs + injectionMs + limitMs + marginMs];
+  if (limitMs === 0) return;
   const quietMs = Math.max(
     limitMs >= LONG_LIMIT_QUIET_PERIOD.fromLimitMs ? LONG_LIMIT_QUIET_PERIOD.calmMs : QUIET_PERIOD_MS,
     ...probes.map(({ intervalMs }) => 2 * intervalMs),
   );
   // The quiet period starts some time after the injection, because a hanging request fails only after its timeout.
   const earliestMs = injectedMs + Math.max(QUIET_PERIOD_MS, ...probes.map((one) => one.timeoutMs));
-  await waitFor('answers to all clients', { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }, () => {
-    const isQuiet = now() - Math.max(earliestMs, live.clientFailedMs ?? -Infinity) >= quietMs;
-    return Promise.resolve(isQuiet || hasFailed(injectedMs) ? { done: undefined } : { missing: 'some fail' });
-  }).catch(() => signal.throwIfAborted());
+  const endsWithin = async (timeoutMs: number): Promise<boolean> =>
+    timeoutMs > 0 &&
+    waitFor('answers to all clients', { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal }, () => {
+      const isQuiet = now() - Math.max(earliestMs, live.clientFailedMs ?? -Infinity) >= quietMs;
+      return Promise.resolve(isQuiet || hasFailed(injectedMs) ? { done: true } : { missing: 'some fail' });
+    }).catch(() => {
+      signal.throwIfAborted();
+      return false;
+    });
+  if (await endsWithin(dueMs - fromMs)) return;
+  // An outage that began late and covers most of the fault is judged by its own length, so it needs the whole limit too.
+  const reachedMs = Math.max(fromMs, dueMs);
+  const startsMs = probes
+    .flatMap(({ name }) => live.series.get(name)?.failingSinceMs ?? [])
+    .filter((startMs) => startMs < (injectedMs + reachedMs) / 2);
+  await endsWithin(Math.max(...startsMs) + limitMs + marginMs - reachedMs);
 }
 
 /** Waits until the outage of every probe is over and every pod is Ready again. A timeout does not throw. */

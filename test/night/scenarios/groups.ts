@@ -75,6 +75,12 @@ export const GROUPS: readonly Group[] = [
     minutes: 13,
     sharesLab: true,
     unavailable: Object.keys(NOT_RECORDED),
+    accept: weakness(
+      'impaired-holder-keeps-vip',
+      ['small-mtu-on-vip-holder'],
+      'repair',
+      'the health check sends no large packet',
+    ),
   },
   { name: 'maintenance', scenarios: suite('maintenance'), minutes: 14 },
   { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
