@@ -115,20 +115,24 @@ ip address add ${vip.address}/32 dev eth0`,
     expect(await fingerprint()).toEqual(before);
   });
 
-  test('are restored by "holdfast down" after holdfast was killed', async () => {
+  test('are restored by the next "holdfast up", or by "holdfast down", after holdfast was killed', async () => {
     // From here on, one host gets its programs and images from holdfast.
     await makePlain(bare.lab.host(MASTER2));
     before = await fingerprint();
-    const { child, ended, said } = up(bare.topology);
-    await said('first master initialized: started');
-    child.kill('SIGKILL');
-    await ended;
+    const killedAfter = async (step: string): Promise<Ended> => {
+      const { child, ended, said } = up(bare.topology);
+      await said(step);
+      child.kill('SIGKILL');
+      return ended;
+    };
+    await killedAfter('first master initialized: started');
+    const [first] = noted();
+    // A host that is still a member of a cluster would be rejected before this step.
+    const { stderr } = await killedAfter('etcd running: done');
+    expect(stderr).toContain(`removing the lab ${first}, whose run has died`);
     expect(await fingerprint()).not.toEqual(before);
     const [left = '', ...others] = noted();
     expect(others).toEqual([]);
-    const again = await up(bare.topology).ended;
-    expect(again.stderr).toContain(`holdfast down --cluster ${left}`);
-    expect(again.exitCode).toBe(3);
     const down = await start('down', '--cluster', left).ended;
     expect(down).toMatchObject({ exitCode: 0, stdout: 'removed the cluster on the hosts of bare\n' });
     expect(await fingerprint()).toEqual(before);
