@@ -10,6 +10,9 @@ const STAGE_TIMEOUT_MS = 480_000;
 export const JOB_SCRIPT_FILE = 'script';
 const JOB_LOG_FILE = 'log';
 
+/** `look` prints this while the effect of the next stage may have begun already, as when a program shuts down gracefully. */
+export const STAGE_UNDER_WAY = 'under-way';
+
 export interface HostJob {
   readonly host: Host;
   /** The name of the job in messages and in its unit name, such as "upgrade". */
@@ -66,7 +69,7 @@ export async function waitForJobStage(
     const isInterrupted = state === 'dead' && !reachedStages.includes(lastStage);
     if (state === 'failed' || (isInterrupted && !canResume)) return { done: true };
     if (isInterrupted) await startJob(job);
-    fromNs = polledAtNs;
+    if (!reachedStages.includes(STAGE_UNDER_WAY)) fromNs = polledAtNs;
     return { missing: state };
   });
   const toNs = process.hrtime.bigint();

@@ -59,6 +59,14 @@ describe('the upgrade of the control-plane pods', () => {
     expect(starts()).toBe(1);
   });
 
+  it('may have taken effect since the apiserver was last ready', async () => {
+    const stopping = Array<string>(4).fill(`${RUNNING}\nunder-way`);
+    const { cluster } = upgrading(RUNNING, ...stopping, `${RUNNING}\nrefused`);
+    const { fromNs, toNs } = await upgradePods(cluster, NODE).begin();
+    // Five pauses of 100 ms between the looks.
+    expect(Number(toNs - fromNs) / 1e6).toBeGreaterThan(450);
+  });
+
   it('is continued if the host lost its power', async () => {
     const { cluster, starts } = upgrading(`${RUNNING}\nrefused`, LOST, `${RUNNING}\npods-upgraded`);
     const happened: string[] = [];

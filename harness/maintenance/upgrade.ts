@@ -13,7 +13,7 @@ import type { MaintenanceKind } from '../domain/fault-kinds.ts';
 import type { Evidence } from '../record/events.ts';
 import { asError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
-import { type HostJob, JOB_SCRIPT_FILE, startJob, waitForJobStage } from './host-job.ts';
+import { type HostJob, JOB_SCRIPT_FILE, STAGE_UNDER_WAY, startJob, waitForJobStage } from './host-job.ts';
 import {
   apiClientForHost,
   vipManagerPrograms,
@@ -36,16 +36,18 @@ const POD_RESTART_WINDOW_S = 30;
 
 /**
  * Describes the upgrade job, with two extra stages. "refused" means that the apiserver or etcd refuses connections (curl's exit code 7).
+ * An apiserver fails requests before that, from the moment that it is no longer ready.
  * "settled" means that the new kubelet has had enough time to restart the pods.
  */
 function upgradeJob({ testbed, topology }: Cluster, name: string): HostJob {
-  const requests = [
-    `curl -sk -m 1 https://127.0.0.1:${topology.cluster.apiPort}/livez`,
-    ...stackedEtcdPrograms(topology, name).map(() => etcdCurlCommand(topology, name, 'version', 1)),
-  ];
+  const ifRefused = '|| [ $? != 7 ] || echo refused';
   const look = [
     `[ -z "$(find ${STAGE_KUBELET_UPGRADED} -mmin +${POD_RESTART_WINDOW_S / 60} 2> /dev/null)" ] || echo settled`,
-    ...requests.map((request) => `${request} > /dev/null || [ $? != 7 ] || echo refused`),
+    `status=$(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:${topology.cluster.apiPort}/readyz) ${ifRefused}`,
+    `case $status in 200 | 401 | 403) ;; *) echo ${STAGE_UNDER_WAY} ;; esac`,
+    ...stackedEtcdPrograms(topology, name).map(
+      () => `${etcdCurlCommand(topology, name, 'version', 1)} > /dev/null ${ifRefused}`,
+    ),
   ].join('\n');
   const place = { host: testbed.host(name), name: UPGRADE_JOB_NAME, folder: UPGRADE_FOLDER };
   const afterFailure = `Neither the host nor holdfast heal continues it: remove the cause, then run there: sh ${UPGRADE_FOLDER}/${JOB_SCRIPT_FILE}`;
