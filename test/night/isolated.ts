@@ -14,7 +14,7 @@ import { runProgram } from '../support/program.ts';
 import { programPath } from './programs.ts';
 
 const ISOLATED = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];
-/** Changes of /etc go to a tmpfs. Without a resolv.conf, DNS queries stay on loopback. */
+/** Changes of /etc go to a tmpfs. Without a resolv.conf, DNS queries stay on loopback. No proxy of this machine is within reach. */
 const PREPARE = `set -e
 mount -t tmpfs none /run
 cp -a /etc /run/etc
@@ -23,6 +23,7 @@ rm -rf /etc/kubernetes /etc/hosts /etc/resolv.conf
 ip link add eth0 type veth peer eth1
 for link in lo eth0 eth1; do ip link set $link up; done
 for host in 11 12; do ip address add 192.0.2.$host/24 dev eth0; done
+unset HTTP_PROXY HTTPS_PROXY http_proxy https_proxy
 exec "$@"`;
 
 await runProgram(async ({ signal }) => {
