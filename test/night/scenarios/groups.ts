@@ -57,7 +57,7 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'nightly',
     scenarios: suite('nightly').filter((name) => ![...CORE, ...BEHIND_BALANCER, ...REPEATED].includes(name)),
-    minutes: 16,
+    minutes: 18,
     sharesLab: true,
   },
   { name: 'repeated', scenarios: REPEATED, minutes: 14, sharesLab: true },
@@ -72,7 +72,7 @@ export const GROUPS: readonly Group[] = [
   {
     name: 'busy',
     scenarios: suite('busy'),
-    minutes: 13,
+    minutes: 10,
     sharesLab: true,
     unavailable: Object.keys(NOT_RECORDED),
     accept: weakness(
@@ -82,8 +82,8 @@ export const GROUPS: readonly Group[] = [
       'the health check sends no large packet',
     ),
   },
-  { name: 'maintenance', scenarios: suite('maintenance'), minutes: 14 },
-  { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 3, hasKubeVip: true },
+  { name: 'maintenance', scenarios: suite('maintenance'), minutes: 11 },
+  { name: 'kube-vip', scenarios: ['hang-kube-vip-on-vip-holder'], minutes: 2, hasKubeVip: true },
   {
     name: 'no-vip',
     scenarios: ['power-off-endpoint-host'],
