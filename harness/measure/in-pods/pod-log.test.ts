@@ -92,7 +92,7 @@ test('samples have the time of the run, within their uncertainty', async () => {
   for (const { atMs, uncertaintyMs = 0, durationMs } of pod.samples) {
     expect(Math.abs(atMs - durationMs)).toBeLessThanOrEqual(uncertaintyMs);
   }
-  expect(Math.min(...pod.samples.map(({ uncertaintyMs = Infinity }) => uncertaintyMs))).toBeLessThan(100);
+  expect(pod.samples.at(-1)?.uncertaintyMs).toBeLessThan(100);
   expect(pod.events[0]).toMatchObject({ type: 'probes.started', probes: [DEFINITION] });
 });
 

@@ -33,6 +33,7 @@ describe('a healthy target', () => {
       ),
     ]);
     await bench.sampled(6);
+    await expect.poll(() => kept.requests).toBeGreaterThan(5);
     await probes.stop();
     for (const name of ['http-new', 'http-reused', 'https-new', 'https-reused', 'control']) {
       expect(bench.kinds(name), name).toEqual(new Set(['good']));
@@ -43,7 +44,6 @@ describe('a healthy target', () => {
     expect(secure.resumed).toBe(0);
     expect([kept.connections, secureKept.connections]).toEqual([1, 1]);
     // Samples that are due while a request is running share the next one, as happens when the machine stalls.
-    expect(kept.requests).toBeGreaterThan(2);
     expect(kept.requests).toBeLessThanOrEqual(bench.samples('http-reused').length + 1);
     // The server of this series is inside the prober and counts no requests.
     expect(bench.samples('control').every(({ connectMs }) => connectMs === undefined)).toBe(true);
