@@ -57,6 +57,29 @@ test.each<[string, Record<string, App>]>([
   expect(textOf('w-3', { pods: podsOf(apps) })).toContain(text);
 });
 
+test.each<[string, string, Record<string, App>]>([
+  [
+    'a pod that a webhook rejects preempts nothing',
+    'shop/a down until it returns the webhook guard has no pod',
+    { hook: { on: 'w-3', kind: 'Pod' }, a: big('w-3', 1000) },
+  ],
+  [
+    'a pod may return if its webhook may make room for itself',
+    'shop/a down; cannot tell for how long it needs the webhook guard',
+    { hook: big('w-3', 1000), a: { on: 'w-3' } },
+  ],
+])('%s', (_, text, apps) => {
+  const guard = {
+    name: 'guard',
+    namespaces: ['shop'],
+    selector: { matchLabels: { app: 'a' } },
+    isConditional: false,
+    backends: ['shop/hook-0'],
+  };
+  const pods = podsOf({ ...apps, b: big('w-1 w-2') }, { webhooks: [guard] });
+  expect(textOf('w-3', { pods })).toContain(text);
+});
+
 test('a template that could not be read may bind the pods to their node', () => {
   const pods = podsOf({ a: { on: 'w-3' } });
   const workloads = pods.workloads.map((one) => ({ ...one, unreadTemplate: 'no right' }));

@@ -164,8 +164,17 @@ class ReschedulingSimulation {
         waiting = waiting.filter((one) => !this.#place(one, atMs));
       }
     }
-    this.#recordPreemptions(waiting);
+    const byRejection = Map.groupBy(waiting, (one) => this.#isRejected(one));
+    this.#recordPreemptions(byRejection.get(false) ?? []);
+    // The pod of a webhook may now return by preemption, which makes its rejections uncertain.
+    for (const one of byRejection.get(true) ?? []) this.#place(one, Infinity);
     return this.#replacements;
+  }
+
+  /** Whether the API is certain to reject the replacement, so that it never reaches the scheduler. */
+  #isRejected({ pod, spec }: DisplacedPod): boolean {
+    const { because, doubt } = this.#predictAdmission(spec, 0);
+    return pod.admission?.outcome === 'refused' || (because !== undefined && doubt === undefined);
   }
 
   #willBeReplaced(one: DisplacedPod): boolean {
