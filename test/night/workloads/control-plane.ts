@@ -82,9 +82,14 @@ export async function startControlPlane(
   };
 }
 
-/** It allows everything, except on the path /deny. The apiserver calls it only while the Service hook of a namespace has a ready pod. */
+/**
+ * It allows everything, except on the path /deny. One process stands in for the pods of all namespaces, and the apiserver still reaches it
+ * after those have died: over an open connection, or until their endpoints are removed.
+ * @param hasPod whether a pod that would answer for this namespace runs
+ */
 export async function startWebhook(
   namespaces: readonly string[],
+  hasPod: (namespace: string) => boolean = () => true,
 ): Promise<Backend & { readonly close: () => void }> {
   const names = namespaces.map((name) => `DNS:hook.${name}.svc`).join();
   const request = `req -x509 -newkey rsa:2048 -nodes -subj /CN=hook -addext subjectAltName=${names},IP:127.0.0.1 -keyout -`;
@@ -95,7 +100,8 @@ export async function startWebhook(
         apiVersion,
         kind,
         request: asked,
-      } = body as { apiVersion: string; kind: string; request: { uid: string } };
+      } = body as { apiVersion: string; kind: string; request: { uid: string; namespace: string } };
+      if (!hasPod(asked.namespace)) response.statusCode = 503;
       response.setHeader('content-type', 'application/json');
       const allowed = !incoming.url?.startsWith('/deny');
       response.end(JSON.stringify({ apiVersion, kind, response: { uid: asked.uid, allowed } }));

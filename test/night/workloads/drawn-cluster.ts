@@ -77,11 +77,13 @@ export async function withDrawnCluster<T>(
   draw: (name: string, backend: Backend) => DrawnSet,
   work: (cluster: DrawnCluster) => Promise<T>,
 ): Promise<T> {
-  const [plane, webhook] = await Promise.all([startControlPlane(), startWebhook(names)]);
+  const plane = await startControlPlane();
   const kubelets = new StandInKubelets(plane.api);
+  const observer = new Observer(kubelets.alive);
+  const webhook = await startWebhook(names, (set) => observer.ready.has(`${set}/app0`));
   try {
     const sets = names.map((name) => draw(name, webhook));
-    const observer = await createSets(plane, kubelets, sets);
+    await createSets(plane, kubelets, observer, sets);
     return await work({ kubeconfig: plane.kubeconfig, kubelets, observer, sets });
   } finally {
     await kubelets.stop().finally(plane.stop).finally(webhook.close);
@@ -91,9 +93,9 @@ export async function withDrawnCluster<T>(
 async function createSets(
   { api, startControllers }: ControlPlane,
   kubelets: StandInKubelets,
+  observer: Observer,
   sets: readonly DrawnSet[],
-): Promise<Observer> {
-  const observer = new Observer(kubelets.alive);
+): Promise<void> {
   await requestJson(api, 'POST', '/apis/scheduling.k8s.io/v1/priorityclasses', {
     metadata: { name: PRIORITY_CLASS },
     value: 1000,
@@ -114,7 +116,6 @@ async function createSets(
       await requestJson(api, 'PATCH', `/api/v1/nodes/${node}`, { spec: { unschedulable: true } });
   }
   await observer.quiet(5_000);
-  return observer;
 }
 
 /** Asks about the lost nodes of each set. */
