@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { FakeHost } from '../../../test/support/hosts/fake-host.ts';
 import { runWithCrashMonitor } from './crash-monitor.ts';
@@ -37,6 +38,20 @@ describe('kubeadm', () => {
     await vi.advanceTimersByTimeAsync(30_000);
     await ended;
     expect(wasAborted).toBe(true);
+  });
+
+  test.each([
+    ['E0109 slow\nF0109 hook failed\nE0109 too late\nI0109 bye\n', 'F0109 hook failed'],
+    ['E0109 slow\nE0109 no etcd\nI0109 bye\n', 'E0109 no etcd'],
+    ['I0109 bye\n', 'it gives no reason'],
+  ])('names the fatal error, or else the last one, of %j', async (input, reason) => {
+    const host = hostWith(KUBELET, '1', '2', '3', '4', '5').when(LOG, ({ argv }) => ({
+      stdout: execFileSync('sh', ['-c', `journalctl() { cat; }; ${argv[2]}`], { input, encoding: 'utf8' }),
+    }));
+    const work = (): Promise<never> => new Promise(() => undefined);
+    const ended = expect(runWithCrashMonitor(host, signal, work)).rejects.toMatchObject({ reason });
+    await vi.advanceTimersByTimeAsync(30_000);
+    await ended;
   });
 
   test('goes on if kubelet restarts once or twice, or has no credentials yet', async () => {

@@ -10,11 +10,13 @@ const CRASH_POLL_INTERVAL_MS = 4_000;
  * it, and an apiserver may start before etcd.
  */
 const MIN_CRASH_LOOP_MS = 8_000;
+/** A program that is dying still logs errors, so a fatal line has precedence. */
+const PICK_ERROR = `awk '/^[ "]?(F[0-9]+ |panic:)/ { fatal = $0 } { last = $0 } END { print (fatal ? fatal : last) }'`;
 /**
  * This pipeline prints the last error in the log of a Go program, such as "E1222 08:41:39.123456 …", "error: …" or "panic: …". The pattern
  * is not anchored, because container logs have a prefix on each line.
  */
-const LAST_ERROR_FILTER = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:|\\[(ALERT|emerg)\\]|flag provided but|invalid value|level":"fatal).*' | tail -n 1`;
+const LAST_ERROR_FILTER = `grep -oiE '(^|[ "])([EF][0-9]{4} |error:|panic:|\\[(ALERT|emerg)\\]|flag provided but|invalid value|level":"fatal).*' | ${PICK_ERROR}`;
 /**
  * This pipeline prints kubelet's errors about the container runtime failing to create the apiserver's pod. It matches the wording up to
  * v1.5 and the current wording.
