@@ -81,7 +81,7 @@ const OTHERS: readonly NightPart[] = [
     minutes: 5,
     argv: vitest(['unit', 'journals', 'programs', 'browser', 'timed', 'hosts'], '--tags-filter', 'night'),
   },
-  { name: 'day', minutes: 7, argv: vitest('day') },
+  { name: 'day', minutes: 9, argv: vitest('day') },
   { name: 'diagrams', minutes: 4, argv: nightTests('diagrams/') },
   { name: 'packaging', minutes: 11, argv: vitest('release', 'test/night/release/') },
   {
