@@ -15,6 +15,8 @@ import { waitFor } from '../../../harness/util/wait.ts';
 const TIMEOUT_MS = 900_000;
 /** Linux 6.1 hangs at boot on a CPU with fsrm, which QEMU 10 offers, but without erms. */
 export const CPU = 'max,-la57,-avx2,-avx,-erms,-fsrm';
+/** With two emulated CPUs, Linux distrusts their counters and asks an emulated device for the time, which Go programs do all the time. */
+const FOR_SPEED = 'tsc=reliable mitigations=off init_on_alloc=0';
 
 /** The arguments are the folder, the build context, and the images base, newer-programs, host and observer. */
 const BUILD_DISKS_SCRIPT = `cd "$1"
@@ -23,7 +25,9 @@ container=$(docker create "$image" true)
 mkdir root
 docker export "$container" | tar -x -C root --exclude .dockerenv
 docker rm "$container"
-docker save --output root/images.tar "$5" "$6"
+docker save "$5" "$6" |
+  docker run --rm -i --cap-add SYS_ADMIN --security-opt apparmor=unconfined --network none \\
+    -v "$PWD/root/var/lib/docker:/var/lib/docker" "$image" sh /load-images.sh
 ssh-keygen -q -t ed25519 -N '' -f key
 install -D -m 600 key.pub root/root/.ssh/authorized_keys
 echo "guest $(cat root/etc/ssh/ssh_host_ed25519_key.pub)" > known_hosts
@@ -48,14 +52,14 @@ export class EmulatedMachine {
     this.socket = join(folder, 'docker.sock');
   }
 
-  /** The images of a lab are then in /images.tar on the machine, and not loaded yet. */
+  /** Its engine then has the images of a lab. */
   async start(): Promise<void> {
     await withDockerEngine(() => this.#buildDisks());
     this.#port = await freePort();
     this.#spawn([
       ...`qemu-system-x86_64 -accel tcg -cpu ${CPU} -smp 2 -m 5120 -nodefaults -display none`.split(' '),
       ...['-kernel', 'kernel', '-initrd', 'initrd', '-serial', 'file:console.log'],
-      ...['-append', 'root=/dev/vda rw console=ttyS0 quiet mitigations=off init_on_alloc=0'],
+      ...['-append', `root=/dev/vda rw console=ttyS0 quiet ${FOR_SPEED}`],
       ...['disk', 'swap'].flatMap((file) => ['-drive', `file=${file},if=virtio,format=raw,cache=unsafe`]),
       ...['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${this.#port}-:22`],
     ]);

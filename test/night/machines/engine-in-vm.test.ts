@@ -2,7 +2,7 @@
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { shellQuote } from '../../../harness/hosts/host.ts';
 import { runLocal } from '../../../harness/hosts/local.ts';
 import { measureVipTakeover } from '../../../harness/report/reporters/digest.ts';
@@ -37,36 +37,42 @@ afterAll(async () => {
 
 test('doctor describes the machine of the engine', async () => {
   expect(await machine.run('docker info; cat /proc/swaps')).toMatch(/apparmor.*\/dev\/vdb/s);
-  expect(await user.holdfast('doctor')).toMatch(/kernel +not checked/);
-  await machine.run('docker load --input /images.tar');
   const text = await user.holdfast('doctor');
   expect(text).toContain(`Linux ${await machine.run('uname -r')} on amd64`);
   expect(text).toContain('version 2, driver systemd');
   expect(text).toMatch(/netem +available/);
 });
 
-test('a host runs its pods, and reaches neither the disks nor the clock of the machine', async () => {
-  await user.holdfast('up --topology pair --fresh --verbose');
-  expect(await onHost(REACH_SCRIPT)).toBe('/dev/loop\nclock 0');
-  const openDisk = `mknod /dev/disk b $(tr : ' ' < /sys/block/vda/dev); head -c 1 /dev/disk 2>&1; rm /dev/disk`;
-  expect(await onHost(openDisk)).toContain('Operation not permitted');
+describe('a lab', () => {
+  beforeAll(() => user.holdfast('up --topology pair --fresh --verbose'));
+
+  test('a host reaches neither the disks nor the clock of the machine', async () => {
+    expect(await onHost(REACH_SCRIPT)).toBe('/dev/loop\nclock 0');
+    const openDisk = `mknod /dev/disk b $(tr : ' ' < /sys/block/vda/dev); head -c 1 /dev/disk 2>&1; rm /dev/disk`;
+    expect(await onHost(openDisk)).toContain('Operation not permitted');
+  });
+
+  test('the VIP moves between two hosts', async () => {
+    await user.holdfast('run power-off-vip-holder --topology pair --retries 0 --verbose');
+    const { verdict, cleanliness, scenarios } = user.latestResult();
+    expect([verdict, cleanliness]).toEqual(['pass', 'clean']);
+    expect(scenarios.map(measureVipTakeover)).toEqual([expect.objectContaining({ ms: expect.any(Number) })]);
+    expect(scenarios[0]).not.toHaveProperty('caveats');
+  });
+
+  // The kernel of the machine that runs the tests may lack netem.
+  test('a delay takes effect and heals', async () => {
+    await user.holdfast('inject delay master1 --for 5s');
+    expect(await onHost('tc qdisc')).not.toContain('netem');
+  });
+
+  test('down leaves the machine as it was', async () => {
+    await user.holdfast('down');
+    expect(await machine.run(STATE_SCRIPT)).toBe(before.state);
+  });
 });
 
-test('the VIP moves between two hosts', async () => {
-  await user.holdfast('run power-off-vip-holder --topology pair --retries 0 --verbose');
-  const { verdict, cleanliness, scenarios } = user.latestResult();
-  expect([verdict, cleanliness]).toEqual(['pass', 'clean']);
-  expect(scenarios.map(measureVipTakeover)).toEqual([expect.objectContaining({ ms: expect.any(Number) })]);
-  expect(scenarios[0]).not.toHaveProperty('caveats');
-});
-
-// The kernel of the machine that runs the tests may lack netem.
-test('a delay takes effect and heals', async () => {
-  await user.holdfast('inject delay master1 --for 5s');
-  expect(await onHost('tc qdisc')).not.toContain('netem');
-});
-
-test('down leaves the machine as it was', async () => {
-  await user.holdfast('down');
-  expect(await machine.run(STATE_SCRIPT)).toBe(before.state);
+test('doctor cannot check the kernel of an engine without images', async () => {
+  await machine.run('docker image prune --all --force');
+  expect(await user.holdfast('doctor')).toMatch(/kernel +not checked/);
 });

@@ -52,8 +52,9 @@ describe('a host on an emulated machine', () => {
 
   beforeAll(async () => {
     await machine.start();
-    const loaded = await machine.run('docker load --quiet --input /images.tar');
-    host = await bootHost(/holdfast\/host-system:\S+/.exec(loaded)?.[0] ?? '');
+    host = await bootHost(
+      await machine.run('docker images --format {{.Repository}}:{{.Tag}} holdfast/host-system'),
+    );
     before = await machine.run(STATE_SCRIPT);
     expect(before).toContain('/dev/vdb');
   });

@@ -7,5 +7,6 @@ RUN rm -r /programs/* && unpack-programs forky docker.io
 FROM ${BASE_IMAGE}
 RUN install-packages linux-image-cloud-amd64 initramfs-tools zstd udev apparmor docker.io
 COPY --from=newer /programs/ /
+COPY load-images.sh /
 COPY configure.sh /run/
 RUN sh /run/configure.sh
