@@ -2,6 +2,7 @@
 import type { ClusterPods, PodFacts } from '../../domain/workloads/pods.ts';
 import { formatNameList } from '../../util/text.ts';
 import { unanimousAnswer } from '../control-plane.ts';
+import { COMPETES } from './competition.ts';
 import { keepsPodOf, type NodeLoss, PodExposure } from './exposure.ts';
 import { type PodReplacement, simulateRescheduling } from './rescheduling.ts';
 import { AffinityMatchCache } from './scheduler.ts';
@@ -89,8 +90,7 @@ function combineVariantRecoveries(all: readonly Recovery[]): Recovery {
   return {
     returns,
     readyMs: Math.max(...all.map(({ readyMs }) => readyMs)),
-    because:
-      because ?? (returns === undefined ? 'it competes with other pods for the remaining nodes' : undefined),
+    because: because ?? (returns === undefined ? COMPETES : undefined),
     preempts: all.some(({ preempts }) => preempts),
     lacksRoom: all.some(({ lacksRoom }) => lacksRoom),
   };

@@ -21,6 +21,7 @@ import {
   type AffinityMatchCache,
   type PlacedPod,
 } from './scheduler.ts';
+import { COMPETES, podsThatCompete } from './competition.ts';
 import { evictionDelays, hasCustomController, unreachableTolerationMs, whyNotReplaced } from './eviction.ts';
 
 export interface ReschedulingInput {
@@ -99,6 +100,7 @@ class ReschedulingSimulation {
   readonly #mayStay: Map<PodFacts, boolean>;
   readonly #displaced: DisplacedPod[] = [];
   readonly #replacements = new Map<PodFacts, PodReplacement>();
+  readonly #placements = new Map<DisplacedPod, PlacedPod>();
   /** Maps each webhook to the displaced pods that serve it. A webhook has no entry if one of its pods keeps running. */
   readonly #displacedBackends = new Map<PodWebhook, readonly PodFacts[]>();
 
@@ -154,6 +156,7 @@ class ReschedulingSimulation {
       ([one], [other]) => one - other,
     );
     let waiting: readonly DisplacedPod[] = [];
+    let competing: readonly DisplacedPod[] = [];
     for (const [atMs, wave] of waves) {
       for (const { resident } of wave) resident.isEnding = atMs < Infinity;
       waiting = [...waiting, ...wave.filter((one) => this.#willBeReplaced(one))];
@@ -163,12 +166,35 @@ class ReschedulingSimulation {
         before = waiting.length;
         waiting = waiting.filter((one) => !this.#place(one, atMs));
       }
+      competing = [...competing, ...this.#competingIn(wave)];
     }
+    this.#recordCompetition(competing);
     const byRejection = Map.groupBy(waiting, (one) => this.#isRejected(one));
     this.#recordPreemptions(byRejection.get(false) ?? []);
     // The pod of a webhook may now return by preemption, which makes its rejections uncertain.
     for (const one of byRejection.get(true) ?? []) this.#place(one, Infinity);
     return this.#replacements;
+  }
+
+  /** A drain is left out, because it fails for lack of room whichever pod loses. */
+  #competingIn(wave: readonly DisplacedPod[]): readonly DisplacedPod[] {
+    const sudden = new Set(wave.filter(({ isDrained }) => !isDrained));
+    return podsThatCompete(
+      this.#scheduler,
+      new Map([...this.#placements].filter(([one]) => sudden.has(one))),
+      [...sudden].filter(({ pod }) => this.#replacements.get(pod)?.lacksRoom),
+    );
+  }
+
+  #recordCompetition(competing: readonly DisplacedPod[]): void {
+    if (competing.length === 0) return;
+    const addDoubt = (pod: PodFacts, doubt: string | undefined): void => {
+      const known = this.#replacements.get(pod);
+      this.#replacements.set(pod, { ...known, doubt: known?.doubt ?? doubt });
+    };
+    for (const { pod } of competing) addDoubt(pod, COMPETES);
+    // The pod of a webhook may be among them.
+    for (const { pod, spec } of this.#placements.keys()) addDoubt(pod, this.#predictAdmission(spec, 0).doubt);
   }
 
   /** Whether the API is certain to reject the replacement, so that it never reaches the scheduler. */
@@ -233,7 +259,9 @@ class ReschedulingSimulation {
     const scores = nodes.map((node) => (this.#variant.packs ? 1 : -1) * this.#scheduler.loadOf(node));
     const best = scores.indexOf(Math.max(...scores));
     const node = nodes.reduce((first, other, index) => (index === best ? other : first));
-    this.#scheduler.add({ spec, node, isEnding: false });
+    const placed = { spec, node, isEnding: false };
+    this.#scheduler.add(placed);
+    this.#placements.set(one, placed);
     this.#replacements.set(pod, {
       readyMs: (admission.readyMs ?? atMs) + POD_START_MS + spec.delayMs,
       doubt,

@@ -88,13 +88,32 @@ export class SchedulerState {
   }
 
   add(resident: PlacedPod): void {
-    const { spec, node } = resident;
-    const [same, used] = [this.#bySpec.get(spec) ?? [], this.#used.get(node) ?? {}];
-    same.push(resident);
-    for (const name in spec.requests) used[name] = (used[name] ?? 0) + (spec.requests[name] ?? 0);
-    for (const port of spec.hostPorts) used[port] = 1;
-    this.#bySpec.set(spec, same);
-    this.#used.set(node, used);
+    this.#bySpec.getOrInsert(resident.spec, []).push(resident);
+    this.#count(resident, 1);
+  }
+
+  remove(resident: PlacedPod): void {
+    const { spec } = resident;
+    this.#bySpec.set(spec, this.#bySpec.get(spec)?.filter((other) => other !== resident) ?? []);
+    this.#count(resident, -1);
+  }
+
+  #count({ spec, node }: PlacedPod, sign: 1 | -1): void {
+    const used = this.#used.getOrInsert(node, {});
+    for (const name in spec.requests) used[name] = (used[name] ?? 0) + sign * (spec.requests[name] ?? 0);
+    for (const port of spec.hostPorts) used[port] = (used[port] ?? 0) + sign;
+  }
+
+  /** Whether the node has enough of what its resident requests, even with these further pods. */
+  keepsRoom({ spec, node }: PlacedPod, further: IteratorObject<PodToSchedule>): boolean {
+    const used = { ...this.#used.get(node) };
+    const wanted = Object.keys(spec.requests).filter((name) => spec.requests[name]);
+    return further.every(({ spec: { requests } }) =>
+      wanted.every((name) => {
+        used[name] = (used[name] ?? 0) + (requests[name] ?? 0);
+        return used[name] <= (node.allocatable[name] ?? 0);
+      }),
+    );
   }
 
   /** Returns the nodes on which the pod fits. If there are none, returns the filter that ruled out the last nodes. */
