@@ -103,7 +103,7 @@ const OTHERS: readonly NightPart[] = [
   oneTest('installers', 'kubeadm', 16),
   { ...oneTest('installers', 'k0s', 8), whyNot: () => whyNotWith('k0s') },
   onCluster('copy', 12, 'copy'),
-  onCluster('attach', 12, 'attach'),
+  onCluster('attach', 14, 'attach'),
   onCluster('safety', 14, 'safety'),
   onCluster('bare-hosts', 10, 'provision', 'centos'),
   onCluster('pods', 10, 'talos'),

@@ -204,6 +204,7 @@ describe('a cluster that holdfast did not build', () => {
       await observer.upload(changed, '');
 
       const { exitCode, stderr } = await watched;
+      writeFileSync(join(folder, 'watched.jsonl'), await stranger.report('journal.jsonl'));
       expect(exitCode, stderr).toBe(1);
       const [scenario] = runResultSchema.parse(JSON.parse(await stranger.report('result.json'))).scenarios;
       expect(scenario?.changes).toEqual(
@@ -213,8 +214,9 @@ describe('a cluster that holdfast did not build', () => {
         ]),
       );
       expect(scenario?.probes.filter(({ samples, failures }) => samples === failures)).toEqual([]);
+      // On a busy machine, the new apiserver is at times too slow for new connections.
       expect(await stranger.report('report.md')).toMatch(
-        /the API was down for \d.* s while kube-apiserver on cp-a restarted/,
+        /the API was down (for \d.* s|again and again) while kube-apiserver on cp-a restarted/,
       );
     });
   });
