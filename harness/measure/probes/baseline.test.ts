@@ -118,3 +118,17 @@ test.each([100, 500, 2_000])(
     expect((watch?.timeoutMs ?? 0) - (write?.intervalMs ?? 0)).toBe(800);
   },
 );
+
+test.each([
+  [100, 1_000, [200, 200]],
+  [500, 1_000, [400, 1_000]],
+  [2_000, 8_000, [3_200, 4_000]],
+])('at %d ms and a timeout of %d ms, chance fakes no outage of DNS', (intervalMs, timeoutMs, expected) => {
+  const context = { topology: loadTopology('stacked').topology, dnsAddress: '10.96.0.10' };
+  const series = selectProbes(context).filter(({ capability }) => capability === 'dns');
+  const pace = { intervalMs, timeoutMs, roundTripMs: 5, usualMs: 14 };
+  const firsts = ['new', 'reused'].flatMap((kind) =>
+    series.filter(({ connection }) => connection === kind).slice(0, 1),
+  );
+  expect(firsts.map((one) => scaleSeriesToPace(one, pace).intervalMs)).toEqual(expected);
+});

@@ -28,6 +28,7 @@ const MAX_REQUEST_MS_PER_CORE_AT_HALF_PACE = 6;
 const BURST_REQUEST_COUNT = 8;
 const CANDIDATE_INTERVALS_MS = [100, 200, 500, 1_000, 2_000];
 const SLOWEST_INTERVAL_MS = 5_000;
+const SLOWEST_DNS_INTERVAL_MS = 400;
 /**
  * The interval must be this many times the cost of one new connection. All series together cost about two new connections per interval, and
  * may use half of the cluster's capacity.
@@ -115,7 +116,7 @@ export function scaleSeriesToPace(series: ProbeDefinition, pace: ProbePace): Pro
   return {
     ...series,
     intervalMs: Math.max(
-      scaled('intervalMs'),
+      Math.min(scaled('intervalMs'), longestIntervalMs(series, pace)),
       task === 'append' ? 2 * pace.roundTripMs : 0,
       idleMs && writeIntervalMs,
     ),
@@ -123,6 +124,15 @@ export function scaleSeriesToPace(series: ProbeDefinition, pace: ProbePace): Pro
     ...(slowMs !== undefined && { slowMs: pace.timeoutMs }),
     usualMs: pace.usualMs + idleMs,
   };
+}
+
+/**
+ * Each new DNS query goes to a pod at random. With one query a second, the loss of one pod of three now and then looks like five seconds
+ * without DNS. These queries cost the API nothing, so only a longer timeout slows them further.
+ */
+function longestIntervalMs({ capability, connection }: ProbeDefinition, pace: ProbePace): number {
+  if (capability !== 'dns' || connection !== 'new') return Infinity;
+  return SLOWEST_DNS_INTERVAL_MS * Math.max(1, pace.timeoutMs / FULL_PROBE_PACE.timeoutMs);
 }
 
 /**
