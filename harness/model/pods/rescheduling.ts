@@ -12,7 +12,7 @@ import {
   type WorkloadFacts,
 } from '../../domain/workloads/pods.ts';
 import { matchesSelector } from '../../domain/workloads/selectors.ts';
-import { valueIfRead, isUnread } from '../../domain/snapshot.ts';
+import { valueIfRead } from '../../domain/snapshot.ts';
 import { POD_START_MS } from '../timers.ts';
 import {
   SchedulerState,
@@ -21,6 +21,7 @@ import {
   type AffinityMatchCache,
   type PlacedPod,
 } from './scheduler.ts';
+import { type PodFate, predictAdmission } from './admission.ts';
 import { COMPETES, podsThatCompete } from './competition.ts';
 import { evictionDelays, hasCustomController, unreachableTolerationMs, whyNotReplaced } from './eviction.ts';
 
@@ -48,12 +49,7 @@ const SCHEDULING_VARIANTS: readonly SchedulingVariant[] = [false, true].flatMap(
 );
 
 /** The simulated result for one pod on a lost node. */
-export interface PodReplacement {
-  /** The time from the first taint until the pod's replacement is ready. Absent if the pod gets no replacement. */
-  readonly readyMs?: number;
-  readonly because?: string;
-  /** If the result is uncertain, the reason why the opposite may happen. */
-  readonly doubt?: string | undefined;
+export interface PodReplacement extends PodFate {
   /** Set if the pod's replacement may preempt pods on other nodes. */
   readonly preempts?: true;
   /** Set if the replacement would fit on a node that had more room. */
@@ -298,31 +294,10 @@ class ReschedulingSimulation {
     );
   }
 
-  /**
-   * Predicts whether the webhooks admit a pod. In the result, `readyMs` is when the pod is created. The wait for a webhook counts twice,
-   * because a ReplicaSet doubles its back-off after each rejection.
-   */
-  #predictAdmission({ namespace, labels }: PodSpec, atMs: number): PodReplacement {
-    const { webhooks } = this.#input.pods;
-    if (isUnread(webhooks)) return { doubt: 'the admission webhooks could not be read' };
-    let fate: PodReplacement = { readyMs: atMs };
-    for (const webhook of webhooks) {
-      const { name, namespaces, selector, isConditional, backends } = webhook;
-      if (namespaces?.includes(namespace) === false || !matchesSelector(selector, labels)) continue;
-      const silent = this.#displacedBackends.get(webhook)?.map((pod) => this.#replacements.get(pod) ?? {});
-      if (!backends || (silent && (isConditional || !namespaces)))
-        fate = { ...fate, doubt: `the webhook ${name} may reject it` };
-      else if (silent) {
-        const backMs = Math.min(...silent.map(({ readyMs = Infinity }) => readyMs));
-        const doubt = silent.some((one) => one.doubt)
-          ? `it needs the webhook ${name}, whose return is unknown`
-          : fate.doubt;
-        if (backMs === Infinity)
-          return { because: `the webhook ${name} has no pod, so the API rejects its new pods`, doubt };
-        fate = { readyMs: Math.max(fate.readyMs ?? 0, atMs + 2 * (backMs - atMs)), doubt };
-      }
-    }
-    return fate;
+  #predictAdmission(spec: PodSpec, atMs: number): PodFate {
+    return predictAdmission(this.#input.pods.webhooks, spec, atMs, (webhook) =>
+      this.#displacedBackends.get(webhook)?.map((pod) => this.#replacements.get(pod) ?? {}),
+    );
   }
 
   #recordPreemptions(waiting: readonly DisplacedPod[]): void {
