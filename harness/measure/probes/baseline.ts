@@ -132,7 +132,11 @@ export function scaleSeriesToPace(series: ProbeDefinition, pace: ProbePace): Pro
  */
 function longestIntervalMs({ capability, connection }: ProbeDefinition, pace: ProbePace): number {
   if (capability !== 'dns' || connection !== 'new') return Infinity;
-  return SLOWEST_DNS_INTERVAL_MS * Math.max(1, pace.timeoutMs / FULL_PROBE_PACE.timeoutMs);
+  return SLOWEST_DNS_INTERVAL_MS * slowdownOf(pace, 'timeoutMs');
+}
+
+function slowdownOf(pace: ProbePace, key: keyof typeof FULL_PROBE_PACE): number {
+  return Math.max(1, pace[key] / FULL_PROBE_PACE[key]);
 }
 
 /**
@@ -140,8 +144,8 @@ function longestIntervalMs({ capability, connection }: ProbeDefinition, pace: Pr
  * (test/fixtures/runs/cases/pause-of-an-emulated-machine.jsonl.gz).
  */
 function scaleControlSeries(series: ProbeDefinition, pace: ProbePace): ProbeDefinition {
-  const timeoutFactor = Math.max(1, pace.timeoutMs / FULL_PROBE_PACE.timeoutMs);
-  const intervalFactor = Math.max(1, pace.intervalMs / FULL_PROBE_PACE.intervalMs);
+  const timeoutFactor = slowdownOf(pace, 'timeoutMs');
+  const intervalFactor = slowdownOf(pace, 'intervalMs');
   return {
     ...series,
     intervalMs: series.intervalMs * Math.min(timeoutFactor, intervalFactor),
