@@ -49,9 +49,9 @@ await runProgram(async ({ signal }) => {
   if (isChosen('browser')) await ensureChromium();
   if (isChosen('programs')) {
     await ensureProgram('shellcheck');
-    await ensureProgram('docker-registry');
     await ensurePackages(['tinyproxy-bin']);
   }
+  if (isChosen('hosts')) for (const name of ['docker-registry', 'curl']) await ensureProgram(name);
   // The other parts also run on a machine without Docker.
   const cleanUp = WITH_ENGINE.some(isChosen) ? removeLabsSince : () => Promise.resolve([]);
   return runStages(stages, { signal, print: console.log, stopsAtFailure: true, cleanUp });

@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ValueMasker } from './value-masker.ts';
 
-interface PassingCommands {
+export interface PassingCommands {
   readonly folder: string;
   readonly commands: readonly { readonly variables: readonly string[]; readonly paths: readonly string[] }[];
 }
@@ -31,6 +31,8 @@ function keepValue(value: string, name = ''): void {
   const isShort = value.length < MIN_LONG_VALUE;
   if (isShort && !SECRET_NAME_PATTERN.test(name) && /^(?:\d{1,5}|[a-z]+)$/.test(value)) return;
   masker.add(value, isShort);
+  // A value that is part of a host name is written in lower case.
+  if (!isShort && /^[\w.-]+$/.test(value)) masker.add(value.toLowerCase());
 }
 
 /** A program may print a whole line, or only the value that the line assigns. A plain word under a plain name, as in "runtime: containerd", stays. */

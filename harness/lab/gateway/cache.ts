@@ -1,20 +1,36 @@
-// The downloads of all labs on this machine. Each file is stored once, under its digest; an entry leads from a request to its file.
-import { createHash, randomUUID } from 'node:crypto';
-import { EventEmitter, once } from 'node:events';
-import { createReadStream, existsSync, openSync, renameSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
-import { z } from 'zod';
+// The downloads of all labs on this machine. cacache stores and indexes them; this module keeps them within their bound.
+import { randomUUID } from 'node:crypto';
+import { createReadStream, existsSync, type Stats } from 'node:fs';
+import { type FileHandle, mkdir, open, readdir, rm, stat, utimes } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import cacache from 'cacache';
+import type CachePolicy from 'http-cache-semantics';
+import ssri from 'ssri';
 import { stateDirectory } from '../../hosts/state-directory.ts';
 import { UsageError } from '../../util/errors.ts';
+import type { AnswerHead } from './inside/protocol.ts';
 
-const entrySchema = z.object({
-  status: z.number(),
-  headers: z.record(z.string(), z.string()),
-  sha256: z.string().regex(/^[\da-f]{64}$/),
-  bytes: z.number(),
-});
-export type CacheEntry = z.infer<typeof entrySchema>;
+export interface Content {
+  readonly sha256: string;
+  readonly bytes: number;
+}
+
+export interface CacheEntry extends Content {
+  readonly head: AnswerHead;
+  readonly policy: CachePolicy.CachePolicyObject;
+  /** The digest of the address that has answered, without its query. */
+  readonly source: string;
+}
+
+export interface CachedFile extends CacheEntry {
+  readonly path: string;
+}
+
+/** The file of a download that is under way. */
+export interface Part {
+  readonly path: string;
+  readonly handle: FileHandle;
+}
 
 export interface CacheSettings {
   readonly folder: string;
@@ -22,13 +38,14 @@ export interface CacheSettings {
 }
 
 const DEFAULT_MAX_GIB = 4;
-/** The disk of a host could not hold a larger file. */
-const MAX_FILE_BYTES = 8 * 2 ** 30;
-const CHUNK_BYTES = 256 * 1024;
-/** Listing the cache after each download would take longer than most downloads, so this share of the bound is kept free. */
+export const CHUNK_BYTES = 256 * 1024;
+/** Listing the cache for each piece of a download would take too long, so this share of the bound is made free at a time. */
 const SHARE_BETWEEN_TRIMS = 0.05;
-/** No running download leaves its file untouched for so long. */
-const ABANDONED_AFTER_MS = 3_600_000;
+/** These are folders of cacache. The name of an unfinished file begins with the ID of its process. */
+const CONTENT_FOLDER = 'content-v2';
+const UNFINISHED_FOLDER = 'tmp';
+/** holdfast 2.0 kept its files directly in the folder. */
+const FORMER_FILE_PATTERN = /^([\da-f]{64}(\.json)?|[\da-f-]{36}\.part)$/;
 
 /** @throws UsageError if the bound is no number */
 export function cacheSettings(env: NodeJS.ProcessEnv = process.env): CacheSettings {
@@ -43,60 +60,37 @@ export function cacheSettings(env: NodeJS.ProcessEnv = process.env): CacheSettin
   };
 }
 
-/** Returns the size of the unfinished downloads, which grows while a large file arrives. */
-export async function bytesBeingDownloaded({ folder } = cacheSettings()): Promise<number> {
-  const parts = (existsSync(folder) ? await readdir(folder) : []).filter((name) => name.endsWith('.part'));
-  const sizes = await Promise.all(
-    parts.map(async (name) => (await stat(join(folder, name)).catch(() => undefined))?.size ?? 0),
-  );
-  return sizes.reduce((sum, size) => sum + size, 0);
+/** The gateways of other labs may remove a file at any time. */
+async function filesBelow(folder: string): Promise<readonly { path: string; status: Stats }[]> {
+  const names = existsSync(folder) ? await readdir(folder, { recursive: true }) : [];
+  const files = names.map(async (name) => {
+    const status = await stat(join(folder, name)).catch(() => undefined);
+    return status?.isFile() ? [{ path: join(folder, name), status }] : [];
+  });
+  return (await Promise.all(files)).flat();
 }
 
-/** A file that is still being downloaded, and that any number of readers can follow. */
-export class GrowingFile {
-  path: string;
-  bytes = 0;
-  #end: 'complete' | Error | undefined;
-  readonly #changes = new EventEmitter().setMaxListeners(0);
+/** Returns the size of the unfinished downloads, which grows while a large file arrives. */
+export async function bytesBeingDownloaded({ folder } = cacheSettings()): Promise<number> {
+  const files = await filesBelow(join(folder, UNFINISHED_FOLDER));
+  return files.reduce((sum, { status }) => sum + status.size, 0);
+}
 
-  constructor(path: string) {
-    this.path = path;
-  }
-
-  grow(bytes: number): void {
-    this.bytes += bytes;
-    this.#changes.emit('change');
-  }
-
-  end(how: 'complete' | Error): void {
-    this.#end = how;
-    this.#changes.emit('change');
-  }
-
-  /** The last byte is held back until the file is known to be good, so that no client takes a bad file for complete. */
-  async *read(): AsyncGenerator<Buffer> {
-    const file = await open(this.path).catch(() => open(this.path));
-    try {
-      for (let position = 0; this.#end !== 'complete' || position < this.bytes;) {
-        if (this.#end instanceof Error) throw this.#end;
-        const length = Math.min(CHUNK_BYTES, this.bytes - position - (this.#end ? 0 : 1));
-        if (length <= 0) {
-          await once(this.#changes, 'change');
-          continue;
-        }
-        const { buffer, bytesRead } = await file.read(Buffer.allocUnsafe(length), 0, length, position);
-        position += bytesRead;
-        yield buffer.subarray(0, bytesRead);
-      }
-    } finally {
-      await file.close();
-    }
+function isOfEndedProcess(path: string): boolean {
+  const [, pid] = /^(\d+)-/.exec(basename(path)) ?? [];
+  try {
+    return pid !== undefined && !process.kill(Number(pid), 0);
+  } catch {
+    return true;
   }
 }
 
 export class DownloadCache {
   readonly #settings: CacheSettings;
-  #bytesSinceTrim = 0;
+  /** Whether a file has its digest, by its path and the time of its last change. */
+  readonly #checks = new Map<string, Promise<boolean>>();
+  #freeBytes = 0;
+  #trimming: Promise<void> | undefined;
 
   private constructor(settings: CacheSettings) {
     this.#settings = settings;
@@ -104,101 +98,101 @@ export class DownloadCache {
 
   /** Only this user may read the folder, because a listed site may be private. */
   static async open(settings: CacheSettings): Promise<DownloadCache> {
-    await mkdir(settings.folder, { recursive: true, mode: 0o700 });
+    const { folder } = settings;
+    await mkdir(join(folder, UNFINISHED_FOLDER), { recursive: true, mode: 0o700 });
+    for (const name of await readdir(folder))
+      if (FORMER_FILE_PATTERN.test(name)) await rm(join(folder, name), { force: true });
     const cache = new DownloadCache(settings);
     await cache.trim();
     return cache;
   }
 
-  /** Returns undefined if the entry or its file is missing or damaged. */
-  async find(key: string): Promise<CacheEntry | undefined> {
-    try {
-      const entry = entrySchema.parse(JSON.parse(await readFile(this.#path(`${key}.json`), 'utf8')));
-      const [path, now] = [this.#path(entry.sha256), new Date()];
-      await utimes(path, now, now);
-      return (await stat(path)).size === entry.bytes ? entry : undefined;
-    } catch {
+  /** Returns undefined if the file is missing or damaged. */
+  async find(key: string): Promise<CachedFile | undefined> {
+    const found = await cacache.get.info(this.#settings.folder, key);
+    const status = found && (await stat(found.path).catch(() => undefined));
+    if (!status) return undefined;
+    const { path, integrity } = found;
+    const isIntact = await this.#checks.getOrInsertComputed(`${path} ${Math.round(status.mtimeMs)}`, () =>
+      ssri
+        .checkStream(createReadStream(path, { highWaterMark: CHUNK_BYTES }), integrity)
+        .then(Boolean, () => false),
+    );
+    if (!isIntact) {
+      // cacache would keep a damaged file instead of a new one with the same digest.
+      await rm(path, { force: true });
       return undefined;
     }
+    await utimes(path, new Date(), new Date(Math.round(status.mtimeMs)));
+    return { ...(found.metadata as CacheEntry), path };
   }
 
-  /** @throws Error at once if the file has been removed */
-  read({ sha256 }: CacheEntry): AsyncIterable<Buffer> {
-    return createReadStream('', { fd: openSync(this.#path(sha256), 'r'), highWaterMark: CHUNK_BYTES });
+  /** @param bytes the announced length, if there is one */
+  async beginPart(bytes = 0): Promise<Part | undefined> {
+    const { folder, maxBytes } = this.#settings;
+    if (bytes > maxBytes) return undefined;
+    await mkdir(join(folder, UNFINISHED_FOLDER), { recursive: true, mode: 0o700 });
+    const path = join(folder, UNFINISHED_FOLDER, `${process.pid}-${randomUUID()}`);
+    return { path, handle: await open(path, 'wx+') };
   }
 
-  /**
-   * Begins to store a response.
-   * @param key undefined for a response that only the present readers get
-   * @param expected the digest that the content must have
-   */
-  async store(
-    key: string | undefined,
-    head: Pick<CacheEntry, 'status' | 'headers'>,
-    content: AsyncIterable<Buffer>,
-    expected?: string,
-  ): Promise<{ readonly file: GrowingFile; readonly stored: Promise<CacheEntry> }> {
-    const file = new GrowingFile(this.#path(`${randomUUID()}.part`));
-    const handle = await open(file.path, 'wx');
-    const write = async (): Promise<CacheEntry> => {
-      const hash = createHash('sha256');
-      for await (const chunk of content) {
-        hash.update(chunk);
-        await handle.writeFile(chunk);
-        file.grow(chunk.length);
-        if (file.bytes > MAX_FILE_BYTES) throw new Error('it is larger than the disk of a host');
-      }
-      const entry = { ...head, sha256: hash.digest('hex'), bytes: file.bytes };
-      if (expected !== undefined && entry.sha256 !== expected)
-        throw new Error('its content does not have the digest in its address');
-      renameSync(file.path, this.#path(entry.sha256));
-      file.path = this.#path(entry.sha256);
-      if (key !== undefined) await this.#writeEntry(key, entry);
-      return entry;
+  /** @throws Error if the cache or the disk has no room */
+  async append({ handle }: Part, chunk: Buffer): Promise<void> {
+    while (this.#trimming) await this.#trimming;
+    if (this.#freeBytes < chunk.length)
+      await (this.#trimming = this.trim(chunk.length).finally(() => (this.#trimming = undefined)));
+    if (this.#freeBytes < chunk.length) throw new Error('unfinished downloads fill the cache');
+    this.#freeBytes -= chunk.length;
+    await handle.writeFile(chunk);
+  }
+
+  /** Stores a complete part. Its handle stays open for those that are still reading. */
+  async store(key: string, { path, handle }: Part, entry: CacheEntry): Promise<void> {
+    const { folder } = this.#settings;
+    const integrity = ssri.fromHex(entry.sha256, 'sha256').toString();
+    const options: cacache.put.Options = {
+      algorithms: ['sha256'],
+      integrity,
+      metadata: entry,
+      tmpPrefix: String(process.pid),
     };
-    const part = file.path;
-    return { file, stored: write().finally(() => Promise.all([handle.close(), rm(part, { force: true })])) };
+    await Promise.all([rm(path, { force: true }), this.remove(key)]);
+    if (entry.bytes === 0) {
+      // cacache's stream refuses empty content.
+      await cacache.put(folder, key, '', options);
+      return;
+    }
+    const content = handle.createReadStream({ start: 0, autoClose: false, highWaterMark: CHUNK_BYTES });
+    const copy = cacache.put.stream(folder, key, options);
+    await content
+      .on('error', (error) => copy.destroy(error))
+      .pipe(copy)
+      .promise();
   }
 
-  /** Call this after a download, once its readers have opened the file. */
-  async makeRoom(addedBytes: number): Promise<void> {
-    this.#bytesSinceTrim += addedBytes;
-    if (this.#bytesSinceTrim > SHARE_BETWEEN_TRIMS * this.#settings.maxBytes) await this.trim();
+  async remove(key: string): Promise<void> {
+    // @ts-expect-error The types lack this option, without which the index only grows.
+    await cacache.rm.entry(this.#settings.folder, key, { removeFully: true });
   }
 
-  /** Removes the files that were used longest ago, with their entries. Other files in the folder stay. */
-  async trim(): Promise<void> {
-    this.#bytesSinceTrim = 0;
-    const names = await readdir(this.#settings.folder);
-    const listed = await Promise.all(
-      names
-        .filter((name) => /^([\da-f]{64}|[\da-f-]{36}\.part)$/.test(name))
-        .map(async (name) => ({ name, status: await stat(this.#path(name)).catch(() => undefined) })),
-    );
-    const files = listed.flatMap(({ name, status }) =>
-      status ? { name, size: status.size, usedMs: status.mtimeMs } : [],
-    );
+  /** Removes what killed gateways have left, and the files that were used longest ago. Other files in the folder stay. */
+  async trim(neededBytes = 0): Promise<void> {
+    const { folder, maxBytes } = this.#settings;
+    const wanted = Math.max(neededBytes, SHARE_BETWEEN_TRIMS * maxBytes);
+    for (const { path } of await filesBelow(join(folder, UNFINISHED_FOLDER)))
+      if (isOfEndedProcess(path)) await rm(path, { force: true });
+    const files = await filesBelow(join(folder, CONTENT_FOLDER));
+    let room = maxBytes - wanted - (await bytesBeingDownloaded(this.#settings));
     const removed = new Set<string>();
-    let room = (1 - SHARE_BETWEEN_TRIMS) * this.#settings.maxBytes;
-    for (const { name, size, usedMs } of files.toSorted((one, other) => other.usedMs - one.usedMs)) {
-      const isPart = name.endsWith('.part');
-      if (isPart ? Date.now() - usedMs > ABANDONED_AFTER_MS : size > room) removed.add(name);
-      else if (!isPart) room -= size;
+    for (const { path, status } of files.toSorted(
+      (one, other) => other.status.atimeMs - one.status.atimeMs,
+    )) {
+      if (status.size > room) removed.add(path);
+      else room -= status.size;
     }
-    for (const name of removed) await rm(this.#path(name), { force: true });
-    for (const name of removed.size > 0 ? names.filter((one) => /^[\da-f]{64}\.json$/.test(one)) : []) {
-      const text = await readFile(this.#path(name), 'utf8').catch(() => '');
-      if (removed.has(/"sha256":"(\w+)"/.exec(text)?.[1] ?? '')) await rm(this.#path(name), { force: true });
-    }
-  }
-
-  async #writeEntry(key: string, entry: CacheEntry): Promise<void> {
-    const part = this.#path(`${randomUUID()}.part`);
-    await writeFile(part, JSON.stringify(entry));
-    await rename(part, this.#path(`${key}.json`));
-  }
-
-  #path(name: string): string {
-    return join(this.#settings.folder, name);
+    for (const path of removed) await rm(path, { force: true });
+    for (const { key, path } of removed.size > 0 ? Object.values(await cacache.ls(folder)) : [])
+      if (removed.has(path)) await this.remove(key);
+    this.#freeBytes = wanted + Math.min(room, 0);
   }
 }

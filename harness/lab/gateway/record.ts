@@ -7,13 +7,16 @@ import { labFolder } from '../providers/lab-folder.ts';
 export interface DownloadRecord {
   /** The address, without its query. */
   readonly url: string;
-  readonly outcome: 'downloaded' | 'cached' | 'refused' | 'failed';
+  /** An `old` file is from the cache, because its site was away. A download is `abandoned` if its client stopped reading. */
+  readonly outcome: 'downloaded' | 'cached' | 'old' | 'abandoned' | 'refused' | 'failed';
   readonly status?: number;
   readonly sha256?: string;
   readonly bytes?: number;
   readonly reason?: string;
   /** The name that the key `downloads` lacks. */
   readonly site?: string | undefined;
+  /** The path below a mirror of a mirror list. Clients try the mirrors in turn. */
+  readonly onMirror?: string | undefined;
 }
 
 const RECORD_FILE = 'downloads.jsonl';
@@ -39,26 +42,49 @@ export async function writeDownloads(folder: string, records: readonly DownloadR
   await writeFile(join(folder, RECORD_FILE), lines.join(''));
 }
 
+/** @param phrase gets the first address of a site, with the number of further ones that have the same reason */
+function describeBySite(
+  records: readonly DownloadRecord[],
+  phrase: (addresses: string, first: DownloadRecord) => string,
+): readonly string[] {
+  const groups = Map.groupBy(records, ({ url, reason }) => `${url.split('/', 3).join('/')} ${reason}`);
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    const more = others.length > 0 ? ` and ${others.length} more of that site` : '';
+    return first ? phrase(`${first.url}${more}`, first) : [];
+  });
+}
+
 /**
- * Returns one sentence for each site and reason for which the lab did not get a file. A download that succeeded later is left out.
+ * Returns one sentence for each site and reason for which the lab did not get a file. A file that came later, or from another mirror, is left out.
  * @param listed the key `downloads`, which the advice extends
  */
 export function describeMissedDownloads(
   records: readonly DownloadRecord[],
   listed: readonly string[] = [],
 ): readonly string[] {
-  const received = new Set(records.flatMap(({ url, sha256 }) => (sha256 === undefined ? [] : url)));
-  const missed = records.filter(
-    ({ url, outcome }) => outcome === 'refused' || (outcome === 'failed' && !received.has(url)),
+  const received = new Set(records.flatMap(({ url, onMirror = url, sha256 }) => (sha256 ? onMirror : [])));
+  const missed = records.filter(({ url, onMirror, outcome }) =>
+    outcome === 'refused' && onMirror === undefined
+      ? true
+      : (outcome === 'refused' || outcome === 'failed') && !received.has(onMirror ?? url),
   );
   const sites = [...new Set([...listed, ...missed.flatMap(({ site }) => site ?? [])])];
   const line = `downloads: [${sites.map((site) => (site.startsWith('*') ? `'${site}'` : site)).join(', ')}]`;
-  const keyOf = ({ url, reason }: DownloadRecord): string => `${url.split('/', 3).join('/')} ${reason}`;
-  return [...new Set(missed.map(keyOf))].map((key) => {
-    const [first, ...others] = missed.filter((one) => keyOf(one) === key);
-    const more = others.length > 0 ? ` and ${others.length} more of that site` : '';
-    const what = first?.outcome === 'refused' ? 'the lab refused' : 'the lab could not download';
-    const advice = first?.site === undefined ? '' : `; to allow it, add this line to the topology: ${line}`;
-    return `${what} ${first?.url}${more}, because ${first?.reason}${advice}`;
+  return describeBySite(missed, (addresses, { outcome, reason, site }) => {
+    const what = outcome === 'refused' ? 'the lab refused' : 'the lab could not download';
+    const advice = site === undefined ? '' : `; to allow it, add this line to the topology: ${line}`;
+    return `${what} ${addresses}, because ${reason}${advice}`;
   });
+}
+
+/** Returns the sentences of `describeMissedDownloads`, and one for each site for which the cache had to answer. */
+export function describeDownloadProblems(
+  records: readonly DownloadRecord[],
+  listed: readonly string[] = [],
+): readonly string[] {
+  const old = describeBySite(
+    records.filter(({ outcome }) => outcome === 'old'),
+    (addresses, { reason }) => `the lab got an earlier copy of ${addresses}, because ${reason}`,
+  );
+  return [...describeMissedDownloads(records, listed), ...old];
 }

@@ -3,11 +3,11 @@ import { downloadFor, type DownloadRules, secretsAmong } from './requests.ts';
 
 const RULES: DownloadRules = {
   listed: ['mirror.test', '*.corp.test'],
-  redirects: new Set(['https://cdn.test/file']),
+  leads: { allows: ({ href }) => href === 'https://cdn.test/file' },
   secrets: ['open/sesame'],
 };
-const ask = (url: string, method = 'GET', headers = {}) =>
-  downloadFor({ method, url: new URL(url), headers }, RULES);
+const ask = (address: string, method = 'GET', headers: Readonly<Record<string, string>> = {}) =>
+  downloadFor({ method, address, headers: Object.entries(headers) }, RULES);
 
 test.each([
   'https://dl.k8s.io/release/stable.txt',
@@ -37,21 +37,27 @@ test.each([
   expect(() => ask(`https://mirror.test${path}`, method)).toThrow('a lab only downloads');
 });
 
-test('no credential of a request is sent', () => {
+test('no credential in a header is sent, and an address with a secret is refused', () => {
   const headers = {
-    authorization: 'Bearer a',
-    cookie: 'b',
-    'private-token': 'c',
-    accept: 'application/json',
+    Authorization: 'a',
+    Cookie: 'b',
+    'Private-Token': 'c',
+    'X-JFrog-Art-Api': 'd',
+    Accept: '*/*',
   };
-  expect(ask('https://user:word@github.com/a?ref=main&private_token=d&X-Amz-Date=e', 'GET', headers)).toEqual(
-    {
-      url: new URL('https://github.com/a?ref=main'),
-      headers: { accept: 'application/json' },
-    },
-  );
-  expect(() => ask('https://github.com/a?b=open%2Fsesame')).toThrow('contains a secret');
+  expect(ask('https://github.com/a?key=k8s&author=me', 'GET', headers)).toMatchObject({
+    target: '/a?key=k8s&author=me',
+    headers: [['Accept', '*/*']],
+  });
+  expect(() => ask('https://github.com/a?b=open%2fsesame')).toThrow('contains a secret');
 });
+
+test.each(['https://user:word@github.com/', 'https://github.com#.other.test/', 'ftp://github.com/', '*'])(
+  '%s is no address of a download',
+  (address) => {
+    expect(() => ask(address)).toThrow('its address is invalid');
+  },
+);
 
 test('a variable is a secret by its name', () => {
   const env = { VAULT_PASS: 'open/sesame', RELEASE: 'v1.34.3+k0s.0', API_TOKEN: 'none' };

@@ -1,7 +1,11 @@
-// Decides whether a request from a lab is a download, and builds what the gateway sends in its place.
-import type { IncomingHttpHeaders } from 'node:http';
+// Decides whether a request from a lab is a download. The gateway passes a download on as it is, without credentials in its headers.
+import { unescape } from 'node:querystring';
 import { hostnameOfUrl } from '../../util/host-of-url.ts';
-import { isAmong, USUAL_SITES } from './sites.ts';
+import { maskPassedSecrets } from '../../util/passed-secrets.ts';
+import { parseAddress, withoutHeaders } from './headers.ts';
+import type { HeaderList, RequestHead } from './inside/protocol.ts';
+import type { Leads } from './leads.ts';
+import { isAmong, isUsualSite } from './sites.ts';
 
 /** A request that the gateway does not relay. */
 export class Refusal extends Error {
@@ -14,16 +18,13 @@ export class Refusal extends Error {
   }
 }
 
-export interface LabRequest {
-  readonly method: string;
-  readonly url: URL;
-  readonly headers: IncomingHttpHeaders;
-}
-
 /** All that leaves the machine. */
 export interface Download {
+  readonly method: string;
   readonly url: URL;
-  readonly headers: Readonly<Record<string, string>>;
+  /** The path and the query as the client wrote them, which `url` has normalized. */
+  readonly target: string;
+  readonly headers: HeaderList;
   /** Set for the POST with which Git fetches. */
   readonly body?: Buffer | undefined;
 }
@@ -31,15 +32,17 @@ export interface Download {
 export interface DownloadRules {
   /** The key `downloads`. */
   readonly listed: readonly string[];
-  /** The addresses to which a site has redirected. */
-  readonly redirects: ReadonlySet<string>;
+  readonly leads: Pick<Leads, 'allows'>;
   /** The values of secret variables that the commands get. */
   readonly secrets: readonly string[];
 }
 
 const CREDENTIAL_NAME_PATTERN =
   /token|secret|passw|credential|auth|sig|session|key|^(pass|pwd|jwt|x-amz-.*|x-goog-.*)$/i;
-const GIT_HEADERS = ['git-protocol', 'content-type', 'content-encoding'];
+/** The gateway sets the length itself. With another method in a header, a read could write. */
+const WITHHELD_HEADER_PATTERN = new RegExp(
+  `${CREDENTIAL_NAME_PATTERN.source}|cookie|jwt|-api$|-pass$|method|^referer$|^content-length$`,
+);
 
 /** A shorter value is more likely a version or a word that addresses have anyway. */
 export function secretsAmong(names: readonly string[], env: NodeJS.ProcessEnv): readonly string[] {
@@ -49,33 +52,31 @@ export function secretsAmong(names: readonly string[], env: NodeJS.ProcessEnv): 
     .filter((value) => value.length >= 8);
 }
 
+/** Masks the values of the key `with`, however the client has encoded them. */
+export function maskAddress(address: string): string {
+  const masked = maskPassedSecrets(address);
+  const decoded = unescape(Buffer.from(masked, 'latin1').toString());
+  const maskedAgain = maskPassedSecrets(decoded);
+  return maskedAgain === decoded ? masked : maskedAgain;
+}
+
 /** @throws Refusal */
-export function downloadFor({ method, url: asked, headers }: LabRequest, rules: DownloadRules): Download {
-  const isGitFetch = method === 'POST' && asked.pathname.endsWith('/git-upload-pack');
+export function downloadFor({ method, address, headers }: RequestHead, rules: DownloadRules): Download {
+  const url = parseAddress(address);
+  const [, target] = /^https?:\/\/[^/?#\\@]+(\/.*)$/is.exec(address) ?? [];
+  if (!url || target === undefined) throw new Refusal('its address is invalid');
+  const isGitFetch = method === 'POST' && url.pathname.endsWith('/git-upload-pack');
   if (method !== 'GET' && method !== 'HEAD' && !isGitFetch)
     throw new Refusal(`a lab only downloads, and this is a ${method}`);
-  const site = hostnameOfUrl(asked);
-  const isUsual = isAmong(USUAL_SITES, site) && asked.port === '';
-  if (!isUsual && !isAmong(rules.listed, site) && !rules.redirects.has(asked.href))
+  const site = hostnameOfUrl(url);
+  if (!isUsualSite(url) && !isAmong(rules.listed, site) && !rules.leads.allows(url))
     throw new Refusal('it is not among the download sites', site);
-
-  const url = new URL(`${asked.origin}${asked.pathname}`);
-  url.search = asked.search
-    .slice(1)
-    .split('&')
-    .filter((pair) => !CREDENTIAL_NAME_PATTERN.test(pair.replace(/=.*/, '')))
-    .join('&');
-  if (
-    rules.secrets.some((secret) => [secret, encodeURIComponent(secret)].some((one) => url.href.includes(one)))
-  )
+  if (rules.secrets.some((secret) => address.includes(secret) || unescape(address).includes(secret)))
     throw new Refusal('its address contains a secret of the key with');
-
-  const sent = [
-    ...(isGitFetch ? GIT_HEADERS : ['git-protocol']),
-    // Registries and package indexes choose the format by this header. Otherwise it would only split the cache.
-    ...(/json|vnd\.|octet-stream/.test(headers.accept ?? '') ? ['accept'] : []),
-  ].flatMap((name) => (typeof headers[name] === 'string' ? [[name, headers[name]] as const] : []));
-  return { url, headers: Object.fromEntries(sent) };
+  const sent = withoutHeaders(headers, WITHHELD_HEADER_PATTERN).filter(
+    ([, value]) => maskPassedSecrets(value) === value,
+  );
+  return { method, url, target, headers: sent };
 }
 
 /** Returns the digest that the address of a layer, a manifest or an index of apt contains. */
@@ -83,11 +84,6 @@ export function digestInAddress({ pathname }: URL): string | undefined {
   return /(?:\/(?:blobs|manifests)\/sha256:|\/by-hash\/SHA256\/)([\da-f]{64})$/.exec(pathname)?.[1];
 }
 
-/** Returns whether the content at this address never changes, so that the cache needs no check. */
-export function isImmutable(url: URL): boolean {
-  return digestInAddress(url) !== undefined || /\/pool\/.*\.deb$|\/packages\/.*\.whl$/.test(url.pathname);
-}
-
 export function isRegistryRequest({ pathname }: URL): boolean {
-  return /^\/v2\/.+\/(manifests|blobs|tags)\/[^/]+$/.test(pathname);
+  return /^\/v2\/.+\/(manifests|blobs|tags|referrers)\/[^/]+$/.test(pathname);
 }

@@ -5,7 +5,8 @@ import { sideMachineAddresses } from '../../domain/topology/addresses.ts';
 import { requireDescribedTopology } from '../../domain/topology/topology.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Provider } from '../../hosts/provider.ts';
-import { HoldfastError } from '../../util/errors.ts';
+import { EnvironmentError, HoldfastError } from '../../util/errors.ts';
+import type { PassingCommands } from '../../util/passed-secrets.ts';
 import { bundleProgram } from '../../util/processes/bundle.ts';
 import { RELAY_NODE_FLAGS } from '../../util/processes/node-flags.ts';
 import { startDetachedProcess } from '../../util/processes/own-process.ts';
@@ -30,6 +31,9 @@ export interface Gateway {
 const INSIDE_PROGRAM_URL = new URL('inside/main.ts', import.meta.url);
 const INSIDE_PROGRAM_PATH = `${GATEWAY_FOLDER}/gateway.mjs`;
 const PRINT_AUTHORITY_SCRIPT = `! ss -Hltn sport = ${GATEWAY_PORT} | grep -q . || cat ${AUTHORITY_PATH}`;
+/** The process on this machine ends with the one in the lab. */
+const STOP_SCRIPT = `pkill -f '^node .*${INSIDE_PROGRAM_PATH}'
+while ss -Hltn sport = ${GATEWAY_PORT} | grep -q .; do sleep 0.05; done`;
 /**
  * The arguments are the gateway's address and the addresses that the user has listed. Other private addresses stay
  * unreachable, because those of a cluster's pods and Services end here too while a host lacks their routes.
@@ -87,23 +91,46 @@ export async function restoreAuthorityFiles(
   await Promise.all(Object.entries(files).map(([path, text]) => host.upload(path, text, { mode: 0o600 })));
 }
 
+/** Returns an empty text unless the gateway is running. */
+async function readAuthority(host: Host, signal?: AbortSignal): Promise<string> {
+  return (await host.run(['sh', '-c', PRINT_AUTHORITY_SCRIPT], { ...(signal && { signal }) })).stdout;
+}
+
+export class GatewayEndedError extends EnvironmentError {
+  constructor() {
+    super("holdfast's gateway has ended, so the lab lost its downloads and its name server", {
+      hint: 'check whether the process holdfast-gateway was killed, or ran out of memory or disk space; then run the command again',
+    });
+  }
+}
+
+/**
+ * Call this before a command or a cluster gets the blame for a failure.
+ * @throws GatewayEndedError
+ */
+export async function requireGateway(descriptor: TestbedDescriptor, provider: Provider): Promise<void> {
+  if ((await readAuthority(await openGatewayHost(descriptor, provider))) === '')
+    throw new GatewayEndedError();
+}
+
 /**
  * Starts the gateway unless it is running. It ends with the lab.
- * @param variables the names of the variables that the user's commands get
+ * @param runbook the commands of a drill, if they are about to run
  */
 export async function ensureGateway(
   descriptor: TestbedDescriptor,
   provider: Provider,
-  variables: readonly string[],
   signal: AbortSignal,
+  runbook?: PassingCommands,
 ): Promise<Gateway> {
   const host = await openGatewayHost(descriptor, provider);
   const topology = requireDescribedTopology(descriptor.topology);
   const { downloads: listed = [] } = topology;
   const address = sideMachineAddresses(topology).gateway;
-  const readAuthority = async (): Promise<string> =>
-    (await host.run(['sh', '-c', PRINT_AUTHORITY_SCRIPT], { signal })).stdout;
-  const running = await readAuthority();
+  // A running gateway does not know the secrets of a runbook, and would record them.
+  if (runbook?.commands.some(({ variables, paths }) => variables.length + paths.length > 0))
+    await host.run(['sh', '-c', STOP_SCRIPT], { signal });
+  const running = await readAuthority(host, signal);
   if (running !== '') return { address, authority: running };
   await Promise.all([
     makeLabFolder(descriptor.runId),
@@ -113,14 +140,16 @@ export async function ensureGateway(
     bundleProgram(INSIDE_PROGRAM_URL).then((program) => host.upload(INSIDE_PROGRAM_PATH, program)),
   ]);
   const settings: InsideSettings = { address, names: addressesByName(topology), listed };
+  const passing = [topology.provision ?? [], runbook ?? []].flat();
   const order: GatewayOrder = {
     descriptor,
-    variables,
+    variables: passing.flatMap(({ commands }) => commands.flatMap(({ variables }) => variables)),
+    passing,
     argv: ['node', ...RELAY_NODE_FLAGS, INSIDE_PROGRAM_PATH, JSON.stringify(settings)],
   };
   await startDetachedProcess('gateway', order);
   return waitFor('the gateway of the lab', { timeoutMs: 60_000, intervalMs: 50, signal }, async () => {
-    const authority = await readAuthority();
+    const authority = await readAuthority(host, signal);
     return authority === '' ? { missing: 'it does not listen' } : { done: { address, authority } };
   });
 }

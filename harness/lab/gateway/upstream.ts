@@ -1,16 +1,16 @@
-// Sends the gateway's requests to the download sites, through the machine's proxy and with its certificate authorities.
+// Asks the download sites. It keeps to public addresses, gets the anonymous tokens of registries, and follows signed redirects.
 import { promises as dns } from 'node:dns';
-import { existsSync, readFileSync } from 'node:fs';
-import { isIP, type LookupFunction } from 'node:net';
-import { createSecureContext, rootCertificates } from 'node:tls';
-import undici, { type Dispatcher } from 'undici';
+import { isIP } from 'node:net';
+import { Readable } from 'node:stream';
+import { json } from 'node:stream/consumers';
 import { hostnameOfUrl } from '../../util/host-of-url.ts';
 import { proxyUrlFor } from '../../util/proxy.ts';
 import { USER_AGENT } from '../../util/user-agent.ts';
+import { headersByName, parseAddress, REDIRECT_STATUSES } from './headers.ts';
+import type { HeaderList } from './inside/protocol.ts';
 import { type Download, isRegistryRequest, Refusal } from './requests.ts';
 import { isAmong, isPublicAddress, USUAL_SITES } from './sites.ts';
-
-export type SiteResponse = Pick<Dispatcher.ResponseData, 'statusCode' | 'headers' | 'body'>;
+import { type SiteAnswer, Transport } from './transport.ts';
 
 export interface UpstreamOptions {
   /** The key `downloads`. Only these sites may have a private address. */
@@ -19,49 +19,56 @@ export interface UpstreamOptions {
   readonly resolve?: (name: string) => Promise<readonly string[]>;
 }
 
+export interface FetchOptions {
+  readonly waitMs: number;
+  /** Returns the headers that ask this address whether a cached copy is still good. */
+  readonly validatorsFor?: ((url: URL) => HeaderList) | undefined;
+}
+
+export interface FinalAnswer extends SiteAnswer {
+  /** The address that has answered, after the redirects that the gateway has followed. */
+  readonly url: URL;
+}
+
 const MAX_REDIRECTS = 10;
-/**
- * Each download gets a connection of its own, so that a slow one holds up no other. It is not kept alive either: undici loses the end of a
- * response if the site closes such a connection before the response has been read.
- */
-const CONNECTIONS = { allowH2: false, pipelining: 0, headersTimeout: 60_000, bodyTimeout: 120_000 };
-const SYSTEM_CA_FILES = [
-  '/etc/ssl/certs/ca-certificates.crt',
-  '/etc/pki/tls/certs/ca-bundle.crt',
-  '/etc/ssl/cert.pem',
+const SIGNED_QUERY_PATTERN = /[?&][^=&]*(sig|expir|token|jwt|verify|policy|hmac|x-amz-|x-goog-)[^=&]*=/i;
+const OPEN_REGISTRY: HeaderList = [
+  ['Docker-Distribution-Api-Version', 'registry/2.0'],
+  ['Content-Length', '0'],
 ];
 
 async function resolveWithSystem(name: string): Promise<readonly string[]> {
   return (await dns.lookup(name, { all: true })).map(({ address }) => address);
 }
 
-/** Node.js alone would ignore the authorities that an administrator has added to the system. */
-function authoritiesOf(env: NodeJS.ProcessEnv): string[] {
-  const files = [
-    env.SSL_CERT_FILE,
-    env.NODE_EXTRA_CA_CERTS,
-    SYSTEM_CA_FILES.find((file) => existsSync(file)),
-  ];
-  const present = [...new Set(files)].filter(
-    (file): file is string => file !== undefined && existsSync(file),
-  );
-  return [...rootCertificates, ...present.map((file) => readFileSync(file, 'utf8'))];
+const at = (url: URL): Pick<Download, 'url' | 'target'> => ({ url, target: `${url.pathname}${url.search}` });
+
+/**
+ * A client gets a redirect as it is, with three exceptions. A signed address changes each time, so the cache could never use it. A registry's
+ * files are known by their first address. And a lab reaches no site by its IP address.
+ */
+function redirectToFollow(asked: URL, from: URL, { head }: SiteAnswer): URL | undefined {
+  const { location } = headersByName(head.headers);
+  const target =
+    location !== undefined && REDIRECT_STATUSES.includes(head.status) && parseAddress(location, from);
+  if (!target) return undefined;
+  const isFollowed =
+    SIGNED_QUERY_PATTERN.test(target.search) || isRegistryRequest(asked) || isIP(hostnameOfUrl(target)) !== 0;
+  // A client would look for a relative address at the site that it has asked.
+  return isFollowed || from !== asked ? target : undefined;
 }
 
 export class Upstream {
   readonly #options: Required<UpstreamOptions>;
-  readonly #tls: { readonly secureContext: ReturnType<typeof createSecureContext> };
-  readonly #direct: Dispatcher;
-  readonly #proxies = new Map<string, Dispatcher>();
+  readonly #transport: Transport;
   /** The anonymous token of each repository of a registry. */
   readonly #tokens = new Map<string, string>();
 
   constructor({ resolve = resolveWithSystem, ...options }: UpstreamOptions) {
     this.#options = { ...options, resolve };
-    this.#tls = { secureContext: createSecureContext({ ca: authoritiesOf(options.env) }) };
     // The connection uses the very addresses that were checked, so a name cannot change its answer in between.
-    const lookup: LookupFunction = (name, _, done) =>
-      void this.#allowedAddresses(name).then(
+    this.#transport = new Transport(options.env, (name, _, done) => {
+      this.#allowedAddresses(name).then(
         (found) =>
           done(
             null,
@@ -69,114 +76,85 @@ export class Upstream {
           ),
         (thrown: unknown) => done(thrown as Error, []),
       );
-    this.#direct = new undici.Agent({
-      ...CONNECTIONS,
-      connect: { ...this.#tls, lookup, autoSelectFamily: true },
     });
   }
 
-  /**
-   * Installers read some redirects, such as that from "latest" to a version, so those are returned. The others are followed.
-   * @param validators the headers that ask whether a cached copy is still good
-   * @throws Refusal if a site has a private address
-   */
-  async fetch(download: Download, validators: Readonly<Record<string, string>> = {}): Promise<SiteResponse> {
-    let { url } = download;
+  /** @throws Refusal if a site has a private address */
+  async fetch(download: Download, { waitMs, validatorsFor }: FetchOptions): Promise<FinalAnswer> {
+    let next = download;
     for (let count = 0; count <= MAX_REDIRECTS; count += 1) {
-      const response = await this.#sendWithToken({
-        ...download,
-        url,
-        headers: { ...download.headers, ...validators },
-      });
-      const { location } = response.headers;
-      if (typeof location !== 'string' || ![301, 302, 303, 307, 308].includes(response.statusCode))
-        return response;
-      url = new URL(location, url);
-      url.hash = '';
-      // An address with a query is signed and expires, so the cache could not use it again.
-      const isForClient = url.search === '' && url.port === '' && !isIP(hostnameOfUrl(url));
-      if (isForClient && !download.body && !isRegistryRequest(download.url))
-        return { ...response, headers: { location: url.href } };
-      await response.body.dump();
+      const { url } = next;
+      const headers = [...download.headers, ...(validatorsFor?.(url) ?? [])];
+      const answer = await this.#sendWithToken({ ...next, headers }, waitMs);
+      const target = download.body ? undefined : redirectToFollow(download.url, url, answer);
+      if (!target) return { ...answer, url };
+      answer.body.destroy();
+      next = { ...download, ...at(target) };
     }
     throw new Error(`more than ${MAX_REDIRECTS} redirects`);
   }
 
-  async close(): Promise<void> {
-    await Promise.all([this.#direct, ...this.#proxies.values()].map((one) => one.destroy()));
+  close(): void {
+    this.#transport.close();
   }
 
-  /** Registries want a token even for public images. The gateway gets it, so that no client sends a login. */
-  async #sendWithToken(download: Download): Promise<SiteResponse> {
+  /** Registries want a token even for public images. The gateway gets it, because it passes on no credentials of a client. */
+  async #sendWithToken(download: Download, waitMs: number): Promise<SiteAnswer> {
     const { url, headers } = download;
-    if (!isRegistryRequest(url)) return this.#send(download);
+    // Clients ask this address first, to learn whether they need a token.
+    const isGreeting = url.pathname === '/v2/';
+    if (!isGreeting && !isRegistryRequest(url)) return this.#send(download, waitMs);
     const repository = `${url.origin}${url.pathname.replace(/(\/[^/]+){2}$/, '')}`;
-    const send = (token = this.#tokens.get(repository)): Promise<SiteResponse> =>
-      this.#send({
-        ...download,
-        headers: { ...headers, ...(token && { authorization: `Bearer ${token}` }) },
-      });
-    const response = await send();
-    const challenge = String(response.headers['www-authenticate']);
-    if (response.statusCode !== 401 || !/^Bearer /i.test(challenge)) return response;
-    await response.body.dump();
-    this.#tokens.set(repository, await this.#fetchToken(challenge));
+    const send = (token = this.#tokens.get(repository)): Promise<SiteAnswer> => {
+      const login: HeaderList = token ? [['Authorization', `Bearer ${token}`]] : [];
+      return this.#send({ ...download, headers: [...headers, ...login] }, waitMs);
+    };
+    const answer = await send();
+    const { 'www-authenticate': challenge = '' } = headersByName(answer.head.headers);
+    if (answer.head.status !== 401 || !/^Bearer /i.test(challenge)) return answer;
+    answer.body.destroy();
+    if (isGreeting)
+      return { head: { status: 200, message: 'OK', headers: OPEN_REGISTRY }, body: Readable.from([]) };
+    this.#tokens.set(repository, await this.#fetchToken(challenge, waitMs));
     return send();
   }
 
-  async #fetchToken(challenge: string): Promise<string> {
+  async #fetchToken(challenge: string, waitMs: number): Promise<string> {
     const valueOf = (name: string): string | undefined =>
       new RegExp(`\\b${name}="([^"]*)"`).exec(challenge)?.[1];
-    const url = new URL(valueOf('realm') ?? '');
+    const url = URL.parse(valueOf('realm') ?? '');
+    if (!url) return '';
     for (const name of ['service', 'scope']) {
       const value = valueOf(name);
       if (value !== undefined) url.searchParams.set(name, value);
     }
-    const { statusCode, body } = await this.#send({ url, headers: {} });
-    if (statusCode === 200) {
-      const answer = (await body.json()) as Partial<Record<'token' | 'access_token', string>>;
+    const { head, body } = await this.#send(
+      { method: 'GET', ...at(url), headers: [['User-Agent', USER_AGENT]] },
+      waitMs,
+    );
+    if (head.status === 200) {
+      const answer = (await json(body)) as Partial<Record<'token' | 'access_token', string>>;
       return answer.token ?? answer.access_token ?? '';
     }
-    await body.dump();
-    if (statusCode >= 500 || statusCode === 429) throw new Error(`${url.host} answers with ${statusCode}`);
+    body.destroy();
+    if (head.status >= 500 || head.status === 429) throw new Error(`${url.host} answers with ${head.status}`);
     return '';
   }
 
-  async #send({ url, headers, body }: Download): Promise<SiteResponse> {
+  async #send(download: Download, waitMs: number): Promise<SiteAnswer> {
+    const { url } = download;
     if (!/^https?:$/.test(url.protocol)) throw new Refusal(`it leads to the scheme ${url.protocol}`);
-    // Some servers speak Git's smart protocol only to Git.
-    const isGit = /git-upload-pack$/.test(url.href);
-    return undici.request(url, {
-      method: body ? 'POST' : 'GET',
-      headers: { ...headers, 'user-agent': isGit ? `git/2 (${USER_AGENT})` : USER_AGENT },
-      body: body ?? null,
-      dispatcher: await this.#dispatcherFor(url),
-    });
-  }
-
-  async #dispatcherFor(url: URL): Promise<Dispatcher> {
     const site = hostnameOfUrl(url);
     const proxy = proxyUrlFor(url, this.#options.env);
     if (isIP(site)) await this.#allowedAddresses(site);
-    if (proxy === undefined) return this.#direct;
     // The proxy resolves the name. The target of a redirect is checked here too, unless this machine has no DNS for the internet.
-    if (!isAmong([...USUAL_SITES, ...this.#options.listed], site))
+    if (proxy !== undefined && !isAmong([...USUAL_SITES, ...this.#options.listed], site))
       await this.#allowedAddresses(site).catch((thrown: unknown) => {
         if (thrown instanceof Refusal) throw thrown;
         if (!site.includes('.') || /\.(internal|local|localhost|lan|corp|home\.arpa)$/.test(site))
           throw new Refusal(`${site} is a private name`, site);
       });
-    // Plain HTTP goes without a tunnel, because proxies commonly allow tunnels only to port 443.
-    const settings = {
-      ...CONNECTIONS,
-      uri: proxy,
-      proxyTunnel: false,
-      requestTls: this.#tls,
-      proxyTls: this.#tls,
-    };
-    const dispatcher = this.#proxies.get(proxy) ?? new undici.ProxyAgent(settings);
-    this.#proxies.set(proxy, dispatcher);
-    return dispatcher;
+    return this.#transport.send(download, proxy, waitMs);
   }
 
   async #allowedAddresses(site: string): Promise<readonly string[]> {

@@ -26,8 +26,14 @@ import { verifyVip } from '../build/steps/services.ts';
 import { installUserPodNetwork } from '../build/user-files/pods.ts';
 import { checkUserFiles } from '../build/user-files/rejections.ts';
 import { recordRemarks } from '../build/user-files/remarks.ts';
-import { describeMissedDownloads, readDownloads, saveDownloads } from '../gateway/record.ts';
-import { ensureGateway } from '../gateway/start.ts';
+import {
+  describeDownloadProblems,
+  describeMissedDownloads,
+  type DownloadRecord,
+  readDownloads,
+  saveDownloads,
+} from '../gateway/record.ts';
+import { ensureGateway, requireGateway } from '../gateway/start.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
 import { adoptCluster, type Adopted, loadTestImages } from './adopt.ts';
 import { withAdvice } from './advice.ts';
@@ -59,6 +65,7 @@ class Provisioning {
   readonly #options: ProvisioningOptions;
   /** The downloads before these are holdfast's own. */
   #firstDownload = 0;
+  #hasGateway = false;
 
   constructor(context: ClusterCreationContext, plan: ProvisionPlan, options: ProvisioningOptions) {
     this.context = context;
@@ -88,12 +95,17 @@ class Provisioning {
       : this.#supplyCluster());
   }
 
-  missedDownloads(): readonly string[] {
-    const { lab, topology } = this.context;
-    return describeMissedDownloads(
-      readDownloads(lab.descriptor.runId).slice(this.#firstDownload),
-      topology.downloads,
-    );
+  downloadProblems(): readonly string[] {
+    return describeDownloadProblems(this.#downloads(), this.context.topology.downloads);
+  }
+
+  /** @throws GatewayEndedError if the gateway has started, and has ended since */
+  async requireGateway(): Promise<void> {
+    if (this.#hasGateway) await requireGateway(this.context.lab.descriptor, this.#options.provider);
+  }
+
+  #downloads(): readonly DownloadRecord[] {
+    return readDownloads(this.context.lab.descriptor.runId).slice(this.#firstDownload);
   }
 
   async #step<T>(
@@ -127,11 +139,11 @@ class Provisioning {
       await copyFiles(machine.host, filesOfProvision(this.#plan), signal);
       return machine;
     };
-    const variables = this.#plan.commands.flatMap((one) => one.variables);
     const [machine, gateway] = await Promise.all([
       startControlMachine(),
-      ensureGateway(lab.descriptor, provider, variables, signal),
+      ensureGateway(lab.descriptor, provider, signal),
     ]);
+    this.#hasGateway = true;
     await openControlMachine(machine.host, gateway, signal);
     const whole = { ...context, topology: { ...topology, hosts: hostsOfLab(topology) } };
     await runOnEachHost(context, whole.topology.hosts, async (host, plan) => {
@@ -155,7 +167,8 @@ class Provisioning {
           await runCommand(command, host, lab.hosts, options);
         // A command may have rebooted a host. Units that have failed are for the later checks to judge.
         const limit = { timeoutMs: 120_000, signal, accepts: 'degraded' } as const;
-        await Promise.all(lab.hosts.map((host) => waitForSystemd(host, limit)));
+        // A command may have hidden that its download failed.
+        await Promise.all([...lab.hosts.map((host) => waitForSystemd(host, limit)), this.requireGateway()]);
       });
     }
   }
@@ -196,7 +209,7 @@ class Provisioning {
         {
           ...outcome,
           added: hasAddedDns ? [...added, 'dns'] : added,
-          untested: this.#withMissedDownloads([...untested, ...changes]),
+          untested: this.#withDownloadProblems([...untested, ...changes]),
         },
       ),
     );
@@ -205,7 +218,8 @@ class Provisioning {
   async #supplyCluster(): Promise<void> {
     const outcome = { hasLeftCluster: false, added: [], untested: [] };
     await this.#step('hosts handed over', HOUR_MS, async (context) => {
-      const refusal = whyNoSuppliedCluster(context.topology, this.missedDownloads().length > 0);
+      const hasMissedDownloads = describeMissedDownloads(this.#downloads()).length > 0;
+      const refusal = whyNoSuppliedCluster(context.topology, hasMissedDownloads);
       if (refusal !== undefined) throw await noClusterError(context, refusal);
       const topology = await readBack({ ...context, topology: this.#withOutcome(context.topology, outcome) });
       requireAllowedSupplies(topology);
@@ -213,12 +227,12 @@ class Provisioning {
       this.context = { ...this.context, ...(await handOver({ ...this.context, signal: context.signal })) };
     });
     this.times.push(...(await createSuppliedCluster(this.context, this.#options)));
-    const untested = this.#withMissedDownloads(await readUntested(this.context, []));
+    const untested = this.#withDownloadProblems(await readUntested(this.context, []));
     await this.#redescribe(this.#withOutcome(this.context.topology, { ...outcome, untested }));
   }
 
-  #withMissedDownloads(untested: readonly string[]): readonly string[] {
-    return [...untested, ...this.missedDownloads().map((text) => `a download (${text})`)];
+  #withDownloadProblems(untested: readonly string[]): readonly string[] {
+    return [...untested, ...this.downloadProblems().map((text) => `a download (${text})`)];
   }
 }
 
@@ -294,9 +308,10 @@ async function buildOn(
   } catch (thrown) {
     // A full disk must not hide the error.
     await saveDownloads(options.runId, options.logFolder).catch(() => undefined);
+    if (!options.signal.aborted) await provisioning.requireGateway();
     const cause = thrown instanceof StepError ? thrown.cause : thrown;
     if (!(cause instanceof UsageError)) throw thrown;
-    throw withAdvice(cause, context.topology, provisioning.missedDownloads());
+    throw withAdvice(cause, context.topology, provisioning.downloadProblems());
   }
   await writeCreationMarker(hosts, options.name);
   return { lab: provisioning.context.lab, steps: provisioning.times };

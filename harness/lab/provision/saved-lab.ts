@@ -141,8 +141,7 @@ export async function restoreLab(
   const startGateway = async (): Promise<void> => {
     await writeDownloads(labFolder(runId), notes.downloads);
     await restoreAuthorityFiles(lab.descriptor, provider, notes.authority);
-    const variables = plan.commands.flatMap((one) => one.variables);
-    await ensureGateway(lab.descriptor, provider, variables, signal);
+    await ensureGateway(lab.descriptor, provider, signal);
   };
   await Promise.all([
     addNamesToObserver(lab, signal),

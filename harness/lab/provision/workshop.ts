@@ -3,8 +3,9 @@ import type { RepositoryFile } from '../../config/lab-files/repository.ts';
 import type { ProvisionCommand } from '../../domain/topology/provision.ts';
 import { allHostsOf, type ControlMachine, type Provider, type Testbed } from '../../hosts/provider.ts';
 import type { Host } from '../../hosts/host.ts';
-import { describeMissedDownloads, readDownloads } from '../gateway/record.ts';
-import { ensureGateway, type Gateway } from '../gateway/start.ts';
+import type { PassingCommands } from '../../util/passed-secrets.ts';
+import { describeDownloadProblems, readDownloads } from '../gateway/record.ts';
+import { ensureGateway, type Gateway, requireGateway } from '../gateway/start.ts';
 import { type CommandEnd, type CommandOptions, streamCommand } from './commands.ts';
 import { EQUIP_HOST_SCRIPT, PACK_TOOLS_SCRIPT } from './equipment.ts';
 import { importMissingImages } from './own-images.ts';
@@ -17,8 +18,8 @@ export interface WorkshopOptions {
   readonly image: string | undefined;
   /** The files to add to the lab's copy of the repository. */
   readonly files: readonly RepositoryFile[];
-  /** The names of the variables that the commands get. */
-  readonly variables: readonly string[];
+  /** The commands, with what their key `with` passes. */
+  readonly passing: PassingCommands;
   readonly signal: AbortSignal;
 }
 
@@ -35,13 +36,13 @@ export class Workshop {
 
   /** After a failure, the control machine is removed with the lab. */
   static async open(options: WorkshopOptions): Promise<Workshop> {
-    const { lab, provider, image, files, variables, signal } = options;
+    const { lab, provider, image, files, passing, signal } = options;
     const machine = await provider.openControlMachine?.(lab, image);
     if (!machine) throw new Error(`the provider ${provider.name} has no control machine`);
     const { topology } = lab.descriptor;
     const { host: control } = machine;
     const [gateway] = await Promise.all([
-      ensureGateway(lab.descriptor, provider, variables, signal),
+      ensureGateway(lab.descriptor, provider, signal, passing),
       copyFiles(control, files, signal),
       topology.provision ? undefined : control.run(['sh', '-euc', PACK_TOOLS_SCRIPT], { signal }),
     ]);
@@ -61,20 +62,24 @@ export class Workshop {
     return result;
   }
 
-  /** @param host undefined for the control machine */
+  /**
+   * @param host undefined for the control machine
+   * @throws GatewayEndedError
+   */
   async run(
     command: ProvisionCommand,
     host: string | undefined,
     options: Pick<CommandOptions, 'name' | 'log' | 'onTask'>,
-  ): Promise<CommandEnd & { readonly missedDownloads: readonly string[] }> {
-    const { lab, signal } = this.#options;
+  ): Promise<CommandEnd & { readonly downloadProblems: readonly string[] }> {
+    const { lab, provider, signal } = this.#options;
     const { runId, topology } = lab.descriptor;
     const place = host === undefined ? this.#machine.host : lab.host(host);
     const earlier = readDownloads(runId).length;
     const end = await streamCommand(command, place, { ...options, signal, onLine: () => undefined });
+    if (end.end !== 'succeeded') await requireGateway(lab.descriptor, provider);
     return {
       ...end,
-      missedDownloads: describeMissedDownloads(readDownloads(runId).slice(earlier), topology.downloads),
+      downloadProblems: describeDownloadProblems(readDownloads(runId).slice(earlier), topology.downloads),
     };
   }
 

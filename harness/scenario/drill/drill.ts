@@ -54,16 +54,16 @@ export class Drill {
     const witnesses = new Witnesses(expected);
     const drill = new Drill(options, { recorder, clock, signal, cluster, expected, without, witnesses });
     if (!runbook) return drill;
-    keepPassedSecret({ folder: runbook.folder, commands: runbook.steps }, allHostsOf(testbed));
+    const passing = { folder: runbook.folder, commands: runbook.steps };
+    keepPassedSecret(passing, allHostsOf(testbed));
     await removeCreationMarker(testbed);
     const provider = await providerDefinition(testbed.descriptor.provider).open();
-    const variables = runbook.steps.flatMap((step) => step.variables);
     const workshop = await Workshop.open({
       lab: testbed,
       provider,
       image,
       files: runbook.files(),
-      variables,
+      passing,
       signal,
     });
     const log = outputLogPath(join(dirname(journal), 'hosts', 'drill.log'));

@@ -1,5 +1,6 @@
 // Runs the commands of a drill, and records each of them.
 import { quoteOutput } from '../../lab/provision/commands.ts';
+import { GatewayEndedError } from '../../lab/gateway/start.ts';
 import type { Workshop } from '../../lab/provision/workshop.ts';
 import type { DrillCommandEnded, DrillStage } from '../../record/events.ts';
 import { briefErrorReason } from '../../util/errors.ts';
@@ -48,7 +49,7 @@ async function runOn(
   host: string | undefined,
 ): Promise<Ending> {
   try {
-    const { end, exitCode, lines, missedDownloads } = await workshop.run(step, host, {
+    const { end, exitCode, lines, downloadProblems } = await workshop.run(step, host, {
       name: step.name,
       log,
       onTask: (name) => recorder.append({ type: 'drill.task', atMs: clock.now(), name }),
@@ -56,10 +57,11 @@ async function runOn(
     return {
       end,
       exitCode,
-      output: [...quoteOutput(lines), ...missedDownloads.map((text) => `holdfast: ${text}`)],
+      output: [...quoteOutput(lines), ...downloadProblems.map((text) => `holdfast: ${text}`)],
     };
   } catch (thrown) {
     signal.throwIfAborted();
+    if (thrown instanceof GatewayEndedError) throw thrown;
     return { end: 'host lost', output: [briefErrorReason(thrown)] };
   }
 }

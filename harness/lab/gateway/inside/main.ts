@@ -4,28 +4,30 @@ import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { connect } from 'node:http2';
+import { type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { createServer as createSecureServer } from 'node:https';
 import { createServer as createTcpServer, isIP, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { answerQuery } from './names.ts';
 import {
+  type AnswerHead,
   AUTHORITY_KEY,
   AUTHORITY_PATH,
+  decodeHead,
+  encodeHead,
+  endToEndHeaders,
   GATEWAY_PORT,
+  HEAD_HEADER,
   type InsideSettings,
-  PROBLEM_HEADER,
+  type RequestHead,
   SITE_KEY,
-  URL_HEADER,
 } from './protocol.ts';
 
 const STREAM_WINDOW_BYTES = 2 * 2 ** 20;
 /** A client that does not read must not stop the others. */
 const SESSION_WINDOW_BYTES = 2 ** 30;
 const TLS_HANDSHAKE = 0x16;
-const HOP_HEADER_PATTERN =
-  /^(host|connection|proxy-connection|keep-alive|upgrade|http2-settings|te|transfer-encoding|holdfast-.*)$/;
 
 const settings = JSON.parse(process.argv[2] ?? '') as InsideSettings;
 const holdfast = connect('http://holdfast', {
@@ -59,37 +61,57 @@ function certify(names: readonly string[]): { readonly key: Buffer; readonly cer
 
 const contexts = new Map<string, SecureContext>();
 function contextFor(name: string): SecureContext | undefined {
-  if (!contexts.has(name) && /^[\w.-]+$/.test(name)) contexts.set(name, createSecureContext(certify([name])));
+  if (!contexts.has(name) && /^[\w.-]{1,253}$/.test(name))
+    contexts.set(name, createSecureContext(certify([name])));
   return contexts.get(name);
 }
 
-function forward(request: IncomingMessage, response: ServerResponse): void {
-  const scheme = 'encrypted' in request.socket ? 'https' : 'http';
-  const url = request.url?.startsWith('/')
-    ? `${scheme}://${request.headers.host}${request.url}`
-    : request.url;
-  const headers = Object.entries(request.headers).filter(([name]) => !HOP_HEADER_PATTERN.test(name));
-  const stream = holdfast.request(
-    { ...Object.fromEntries(headers), ':method': request.method, [URL_HEADER]: url },
-    { endStream: false },
-  );
-  request.pipe(stream);
-  stream.on('response', ({ ':status': status = 502, ...others }) => {
-    response.writeHead(status, Object.fromEntries(Object.entries(others)));
-    stream.pipe(response, { end: false });
-  });
-  // A stream that was cut off also ends, and the client must not take its content for complete.
-  stream
-    .on('error', () => undefined)
-    .on('close', () => (stream.rstCode ? response.destroy() : response.end()));
-  response.on('close', () => stream.destroy());
+function send(head: RequestHead): ClientHttp2Stream {
+  return holdfast
+    .request({ ':method': 'POST', [HEAD_HEADER]: encodeHead(head) })
+    .on('error', () => undefined);
 }
 
-function reportProblem(url: string, problem: string): void {
-  holdfast
-    .request({ [URL_HEADER]: url, [PROBLEM_HEADER]: problem })
-    .on('error', () => undefined)
-    .resume();
+function reportProblem(address: string, problem: string): void {
+  send({ method: 'GET', address, headers: [], problem }).end().resume();
+}
+
+function writeHead(response: ServerResponse, { status, message, headers }: AnswerHead): void {
+  // After a Content-Length, Node.js would decode a file name in Content-Disposition, and then reject it.
+  const isLength = ([name]: readonly string[]): boolean => name?.toLowerCase() === 'content-length';
+  const ordered = [...headers.filter((one) => !isLength(one)), ...headers.filter(isLength)];
+  response.sendDate = false;
+  // This sends the head immediately, and unlike flushHeaders, byte for byte.
+  response.writeHead(status, message, ordered.flat()).write(Buffer.alloc(0));
+}
+
+function forward(request: IncomingMessage, response: ServerResponse): void {
+  const { method = '', url = '', headers, rawHeaders, socket } = request;
+  const address = url.startsWith('/')
+    ? `${'encrypted' in socket ? 'https' : 'http'}://${headers.host}${url}`
+    : url;
+  const stream = request.pipe(send({ method, address, headers: endToEndHeaders(rawHeaders) }));
+  let isWhole = false;
+  stream.on('response', (answer) => {
+    writeHead(response, decodeHead(answer[HEAD_HEADER]) as AnswerHead);
+    stream.pipe(response, { end: false });
+  });
+  stream.on('trailers', () => (isWhole = true));
+  // A stream that was cut off also ends, and the client must not take its content for complete.
+  stream
+    .on('end', () => isWhole && response.end())
+    .on('close', () => response.writableEnded || response.destroy());
+  // What is left of a refused upload must not block the connection.
+  stream.on('unpipe', () => request.resume());
+  response.on('close', () => {
+    stream.close(constants.NGHTTP2_CANCEL);
+    stream.resume();
+  });
+}
+
+function refuseTunnel({ url }: IncomingMessage, socket: Duplex): void {
+  reportProblem(`https://${url}`, 'the client is set to use a proxy, and a lab has none');
+  socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
 }
 
 /** The name that each host has looked up last, which is all that tells where a connection without HTTP was meant to go. */
@@ -102,7 +124,7 @@ names.on('message', (query, { port, address }) => {
 });
 
 const timeouts = { keepAliveTimeout: 600_000, requestTimeout: 0 };
-const plain = createServer(timeouts, forward);
+const plain = createServer(timeouts, forward).on('connect', refuseTunnel);
 const secure = createSecureServer(
   {
     ...timeouts,
@@ -138,3 +160,9 @@ function dispatch(socket: Socket, first: Buffer): void {
 createTcpServer({ noDelay: true }, (socket) => {
   socket.on('error', () => undefined).once('data', (first: Buffer) => dispatch(socket, first));
 }).listen(GATEWAY_PORT, '0.0.0.0');
+
+// This program is also the lab's name server, so an error with one client must not end it.
+process.on('uncaughtException', (error: NodeJS.ErrnoException) => {
+  if (error.code === 'EADDRINUSE') process.exit(1);
+  reportProblem(`http://${settings.address}`, `the gateway had an error: ${error.message}`);
+});

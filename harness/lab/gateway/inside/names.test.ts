@@ -25,6 +25,17 @@ test('a resolver gets the hosts of the lab, the gateway for sites, and no addres
   await expect(resolver.resolve6('github.com')).rejects.toMatchObject({ code: 'ENODATA' });
 });
 
+test.each([
+  'web.shop.svc.cluster.local.corp.example',
+  'web.shop.svc.own.corp.example',
+  'api.k8s.test.corp.example',
+])('a name of the cluster does not exist below a search domain, as in %s', (name) => {
+  const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
+  const query = Buffer.concat([Buffer.alloc(12), Buffer.from([...labels, 0, 0, 1, 0, 1])]);
+  const { answer } = answerQuery(query, { ...SETTINGS, names: { 'api.k8s.test': '10.1.0.10' } });
+  expect(answer.readUInt8(3) & 0xf).toBe(3);
+});
+
 test('any packet gets an answer', async () => {
   await fc.assert(
     fc.property(fc.uint8Array(), (bytes) => answerQuery(Buffer.from(bytes), SETTINGS).answer.length > 0),

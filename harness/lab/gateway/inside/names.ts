@@ -5,12 +5,18 @@ import type { InsideSettings } from './protocol.ts';
 const HEADER_BYTES = 12;
 const NAME_ERROR = 3;
 /** No download site has such a name. Clients try these with each of their search domains, and must learn that they do not exist. */
-const LOCAL_NAME_PATTERN = /^[^.]*$|\.(local|localdomain|svc|arpa)$/;
+const LOCAL_NAME_PATTERN = /^[^.]*$|\.(local|localdomain|svc|arpa)$|\.(svc|cluster\.local)\./;
+
+/** A pod tries a name with its host's search domains first, so a name of the lab must not exist below another domain. */
+function isUnknown(name: string, { names, listed }: InsideSettings): boolean {
+  const hasSearchDomain = Object.keys(names).some((own) => own.includes('.') && name.startsWith(`${own}.`));
+  return name !== '' && (LOCAL_NAME_PATTERN.test(name) || hasSearchDomain) && !isAmong(listed, name);
+}
 
 /** Answers a query for an IPv4 address, and any other query with an empty list (RFC 1035, section 4.1). */
 export function answerQuery(
   query: Buffer,
-  { address: own, names, listed }: InsideSettings,
+  settings: InsideSettings,
 ): { readonly name: string; readonly answer: Buffer } {
   const labels: string[] = [];
   let end = HEADER_BYTES;
@@ -19,8 +25,8 @@ export function answerQuery(
     end += length + 1;
   }
   const name = labels.join('.').toLowerCase();
-  const isUnknown = LOCAL_NAME_PATTERN.test(name) && name !== '' && !isAmong(listed, name);
-  const address = Object.hasOwn(names, name) ? names[name] : isUnknown ? undefined : own;
+  const { names, address: own } = settings;
+  const address = Object.hasOwn(names, name) ? names[name] : isUnknown(name, settings) ? undefined : own;
   const hasRecord = address !== undefined && query[end + 1] === 0 && query[end + 2] === 1;
   const header = [
     0x81,
