@@ -115,8 +115,12 @@ export interface Provider {
   list(): Promise<readonly TestbedDescriptor[]>;
   /** Notes for the user about testbeds that `list` leaves out because their records are damaged. */
   unreadable?(): Promise<readonly string[]>;
-  /** Removes the lab of a run, or all labs. Idempotent. @returns descriptions of what was removed */
-  destroy(runId?: string): Promise<readonly string[]>;
+  /**
+   * Removes the lab of a run, or all labs. Idempotent.
+   * @param note gets what the lab may have changed on this machine for good
+   * @returns descriptions of what was removed
+   */
+  destroy(runId?: string, note?: (text: string) => void): Promise<readonly string[]>;
 }
 
 /** The folder that the control machine shares with all hosts. */

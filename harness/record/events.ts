@@ -228,6 +228,8 @@ export interface NoteEvent {
   readonly by?: 'user';
   /** Set if the note says how a fault differed from what the scenario asked for. */
   readonly isCaveat?: true;
+  /** Set if the text is a part of the line "Not tested" that was learned after the lab's build. */
+  readonly isUntested?: true;
 }
 
 /** Some hosts kept sending packets to a control-plane node that had released the VIP, until holdfast deleted their stale ARP entries. */

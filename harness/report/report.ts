@@ -51,6 +51,8 @@ export interface RunReport {
   readonly scenarios: readonly ScenarioReport[];
   /** Names of the planned scenarios, in order. */
   readonly plan: readonly string[];
+  /** The parts of the line "Not tested" that the topology lacks, because they were learned after the lab's build. */
+  readonly untested?: readonly string[];
   /** The comparable earlier runs, newest first. Absent if there are none. */
   readonly earlier?: readonly TrendRun[] | undefined;
   /** The state of this cluster that the user has accepted, if any. */

@@ -83,6 +83,7 @@ export class ReportBuilder {
   readonly #journal: string;
   readonly #events: JournalEvent[] = [];
   readonly #scenarios = new Map<ScenarioStarted, ScenarioReport>();
+  readonly #untested = new Set<string>();
   #unjudged: ScenarioRecord | undefined;
   #last: JournalEvent | undefined;
   #splitter: ScenarioSplitter | undefined;
@@ -98,6 +99,7 @@ export class ReportBuilder {
     this.#last = event;
     const isFirstSnapshot =
       event.type === 'snapshot' && !this.#events.some(({ type }) => type === 'snapshot');
+    if (event.type === 'note' && event.isUntested) this.#untested.add(event.text);
     if (RUN_LEVEL_EVENT_TYPES.has(event.type) || isFirstSnapshot) this.#events.push(event);
     this.#take(this.#splitter.add(event));
     if (event.type === 'scenario.started') this.#judge();
@@ -121,6 +123,7 @@ export class ReportBuilder {
         result: result.scenarios[index] ?? one.result,
       })),
       topology: run.topology,
+      untested: [...this.#untested],
       // The run of `startLab()` has no plan, because its tests choose the scenarios.
       plan: run.plan.length > 0 ? run.plan : judged.map(({ name }) => name),
       unreadableLines,

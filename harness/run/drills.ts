@@ -108,7 +108,7 @@ export async function onSuccessiveLabs(
         if (!stays || cleanup.what !== 'lab') await cleanup.work().then(cancel);
       if (stays) return;
       // --keep keeps only the last lab.
-      await removeTestbed(usedUp.provider, usedUp.lab.descriptor.runId);
+      await removeTestbed(usedUp.provider, usedUp.lab.descriptor.runId, frame.note);
       usedUp.lab.close?.();
     });
   }

@@ -51,7 +51,8 @@ import { requirePowerCommands } from './possible-scenarios.ts';
 import { ScenarioProcess } from './scenario-process.ts';
 import { parallelLabCount, runOnParallelLabs } from './shards/parallel-labs.ts';
 import { withCluster } from './testbeds/find.ts';
-import { obtainTestbedForRun, registerDownloadRecord } from './testbeds/for-run.ts';
+import { obtainTestbedForRun } from './testbeds/for-run.ts';
+import { registerDownloadRecord, registerUntestedRecord } from './testbeds/lab-records.ts';
 import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
 import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
@@ -154,7 +155,8 @@ async function prepareClusterAndRun(
     const { testbed: found, request, facts, keepLabAndThrow } = await obtainTestbedForRun(planned, provider);
     const context = { ...planned, request };
     open.testbed = found;
-    if (request.topology.provision ?? request.drills) registerDownloadRecord(context, found);
+    if (request.topology.provision ?? request.drills) registerDownloadRecord(context, found, provider);
+    registerUntestedRecord(context, found);
     const lock = await takeClusterLock(context, found);
     const isRecovering =
       found.descriptor.runId !== folder.id && (await healLeftoversOfKilledRuns(context, found, lock));

@@ -35,10 +35,18 @@ export function hasUserDns({ provision }: Pick<Lab, 'provision'>): boolean {
   return provision?.outcome?.hasLeftCluster === true && !provision.outcome.added.includes('dns');
 }
 
-/** Returns the line that names all that holdfast has supplied or had to change in a lab with the user's design. */
-export function describeUntested(lab: Lab): string | undefined {
+/**
+ * Returns the line that names all that holdfast has supplied or had to change in a lab with the user's design.
+ * @param later what a run has learned after the build
+ */
+export function describeUntested(lab: Lab, later: readonly string[] = []): string | undefined {
+  const parts = [...untestedByBuild(lab), ...later];
+  return parts.length > 0 ? `Not tested: ${parts.join('; ')}.` : undefined;
+}
+
+function untestedByBuild(lab: Lab): readonly string[] {
   const { userFiles, provision, dns = 'none' } = lab;
-  if (!userFiles || awaitsProvision(lab)) return undefined;
+  if (!userFiles || awaitsProvision(lab)) return [];
   const savedOn = provision?.outcome?.savedAt?.replace(/T.*/, '');
   const supplied = [
     ...(provision?.outcome?.hasLeftCluster ? [] : ['installation of Kubernetes']),
@@ -46,12 +54,11 @@ export function describeUntested(lab: Lab): string | undefined {
     ...(hasUserPodNetwork(lab) ? [] : ['pod network']),
     ...(hasUserDns(lab) || dns === 'none' ? [] : ['DNS']),
   ];
-  const parts = [
+  return [
     ...(supplied.length > 0 ? [`your ${formatNameList(supplied)} (holdfast supplied its own)`] : []),
     ...(provision?.outcome?.untested ?? []),
     ...(savedOn === undefined ? [] : [`a new installation (the lab booted from its disks of ${savedOn})`]),
   ];
-  return parts.length > 0 ? `Not tested: ${parts.join('; ')}.` : undefined;
 }
 
 /** Returns a text such as "keepalived: deploy/keepalived.conf; kubeadm: holdfast's", or undefined for holdfast's own design. */

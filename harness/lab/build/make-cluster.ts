@@ -9,6 +9,7 @@ import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../util/errors.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { type StepDuration, StepError } from '../../util/steps.ts';
+import { GatewayEndedError } from '../gateway/start.ts';
 import { readBuildContext } from '../images/context.ts';
 import type { KubernetesProfile } from '../images/profiles/profile.ts';
 import type { UserPods } from './context.ts';
@@ -26,6 +27,7 @@ export interface NewClusterOptions {
   /** If true, the cluster is created from scratch, even if disks of an identical cluster have been saved. */
   readonly fresh?: boolean;
   readonly progress: ProgressListener;
+  readonly note?: (text: string) => void;
   readonly signal: AbortSignal;
   /** The folder to which the hosts' logs are copied if creation fails. */
   readonly logFolder: string;
@@ -173,10 +175,10 @@ async function createOnNewHosts(
     const logFolder = join(options.logFolder, lab.restoredFrom ? 'saved-disks' : '');
     // The lab must go even if the disk has no room for its logs.
     if (!signal.aborted) await collectHostLogs(lab, logFolder).catch(() => undefined);
-    await provider.destroy(runId);
+    await provider.destroy(runId, options.note);
     if (signal.aborted) throw thrown;
     const cause = thrown instanceof StepError ? thrown.cause : thrown;
-    if (cause instanceof UsageError) throw cause;
+    if (cause instanceof UsageError || cause instanceof GatewayEndedError) throw cause;
     throw new HoldfastError(`cluster creation failed; the hosts' logs are in ${logFolder}`, {
       cause: asError(thrown),
     });

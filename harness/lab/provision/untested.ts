@@ -14,7 +14,7 @@ done < /opt/holdfast/substitutes`;
 
 /** @param images those that the cluster's pods use */
 export async function readUntested(
-  { lab, signal }: LabStepContext,
+  { lab, signal }: Pick<LabStepContext, 'lab' | 'signal'>,
   images: readonly string[],
 ): Promise<readonly string[]> {
   const argv = ['sh', '-c', PRINT_UNTESTED_SCRIPT, 'sh', ...new Set(images)];

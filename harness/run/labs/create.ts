@@ -78,12 +78,12 @@ async function createLab(request: CreateRequest, caller: Required<CallerHooks>):
     await claimTestbed(runId);
     await recordOwner(runId, provider.name, request.topology);
     const logFolder = join(stateDirectory(), 'failed-clusters', runId);
-    const options = { provider, topology: plan, runId, signal, logFolder, sequential, fresh };
+    const options = { provider, topology: plan, runId, signal, note, logFolder, sequential, fresh };
     const startedAt = performance.now();
     const { facts, ...made } = await phase('cluster', (progress) =>
       build.make({ ...options, progress, ...(instance !== undefined && { instance }) }),
     ).catch(async (thrown: unknown) => {
-      await removeTestbed(provider, runId).catch(() => undefined);
+      await removeTestbed(provider, runId, note).catch(() => undefined);
       throw thrown;
     });
     if (facts && !application) await (await openLabFacts(made.lab))?.keep(facts);

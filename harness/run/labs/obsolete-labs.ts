@@ -38,7 +38,7 @@ export async function makeRoomForLab(
     )
       continue;
     note(`removing the lab ${owner.id}, whose run has died`);
-    await removeTestbed(provider, owner.id).finally(() => releaseTestbed(owner.id));
+    await removeTestbed(provider, owner.id, note).finally(() => releaseTestbed(owner.id));
   }
   if (!providerDefinition(provider.name).isSealed) return;
   for (const descriptor of await provider.list()) {
@@ -56,7 +56,7 @@ export async function makeRoomForLab(
     });
     if (!stopped) continue;
     note(`removing the lab ${runId}, which has stopped, as after a reboot of this machine`);
-    await removeTestbed(provider, runId).finally(() => releaseTestbed(runId));
+    await removeTestbed(provider, runId, note).finally(() => releaseTestbed(runId));
   }
 }
 

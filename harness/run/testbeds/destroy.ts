@@ -112,7 +112,8 @@ export async function destroyTestbeds(
   }
   const removed: string[] = [];
   for (const id of ids) await closeLabAccess(id);
-  for (const provider of providers) for (const id of ids) removed.push(...(await provider.destroy(id)));
+  for (const provider of providers)
+    for (const id of ids) removed.push(...(await provider.destroy(id, caller.note)));
   // Pods records are stored by cluster name, so a run ID is translated to the name of its cluster.
   const attached = testbeds.flatMap(({ descriptor: { topology } }) =>
     topology.cluster.isLab ? [] : topology.name,

@@ -2,7 +2,6 @@
 import { join } from 'node:path';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
 import type { NewCluster, NewClusterOptions } from '../../lab/build/make-cluster.ts';
-import { describeMissedDownloads, readDownloads, saveDownloads } from '../../lab/gateway/record.ts';
 import { ensureGateway } from '../../lab/gateway/start.ts';
 import { providerDefinition } from '../../lab/providers/providers.ts';
 import { describeLabAgain } from '../../lab/provision/describe-again.ts';
@@ -74,15 +73,8 @@ export async function obtainTestbedForRun(
     ...(request.shard && { wholePlan: request.shard.wholePlan }),
   };
   journal.append({ type: 'lab.ready', atMs: clock.now(), descriptor, reused: idle !== undefined, ...plan });
-  const { provision } = descriptor.topology;
   // The process behind the gateway of a kept lab may have been killed.
-  if (idle && provision)
-    await ensureGateway(
-      descriptor,
-      provider,
-      provision.commands.flatMap(({ variables }) => variables),
-      signal,
-    );
+  if (idle && descriptor.topology.provision) await ensureGateway(descriptor, provider, signal);
   for (const text of isAdapted ? request.selection : []) note(text);
   return { testbed, request, facts, keepLabAndThrow };
 }
@@ -112,31 +104,16 @@ async function createLab(
       fresh: request.fresh === true,
       runId: folder.id,
       progress,
+      note,
       signal,
       logFolder: join(folder.path, 'hosts'),
       ...(instance !== undefined && { instance }),
     }),
   ).catch(async (thrown: unknown) => {
     // If this fails too, the record stays, so that the next run tries again.
-    await removeTestbed(provider, folder.id).catch(() => undefined);
+    await removeTestbed(provider, folder.id, note).catch(() => undefined);
     throw thrown;
   });
-}
-
-/** Registers the cleanup that saves the record of the lab's downloads, and reports those that it has missed since its build. */
-export function registerDownloadRecord(
-  { folder, atEnd, note }: TestbedRequestContext,
-  { descriptor }: Testbed,
-): void {
-  const { runId, topology } = descriptor;
-  const earlier = readDownloads(runId).length;
-  const work = (): Promise<void> => {
-    describeMissedDownloads(readDownloads(runId).slice(earlier), topology.downloads).forEach((text) =>
-      note(text),
-    );
-    return saveDownloads(runId, join(folder.path, 'hosts'));
-  };
-  atEnd({ name: 'the record of downloads', work });
 }
 
 /** Registers the removal of a lab that exists only for this run, or for one that has died. */
@@ -153,7 +130,7 @@ async function registerLabRemoval(
   const owner = readOwners().find(({ id }) => id === runId);
   const isOrphan = owner !== undefined && !request.lab && (await hasDied(owner));
   const isTemporary = !request.keep && (runId === folder.id || wasKept || isOrphan);
-  const work = (): Promise<unknown> => removeTestbed(provider, runId);
+  const work = (): Promise<unknown> => removeTestbed(provider, runId, note);
   const cancelRemoval = isTemporary ? atEnd({ name: 'removing the cluster', what: 'lab', work }) : undefined;
   if (request.keep) markAsKept(runId);
   await recordLabUse(lab, request.topologySource);

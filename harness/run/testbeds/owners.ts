@@ -65,9 +65,13 @@ export async function isAbandoned(owner: Owner): Promise<boolean> {
 }
 
 /** @returns descriptions of what was removed */
-export async function removeTestbed(provider: Provider, runId: string): Promise<readonly string[]> {
+export async function removeTestbed(
+  provider: Provider,
+  runId: string,
+  note?: (text: string) => void,
+): Promise<readonly string[]> {
   await closeLabAccess(runId);
-  const removed = await provider.destroy(runId);
+  const removed = await provider.destroy(runId, note);
   forgetOwner(runId);
   return removed;
 }

@@ -1,4 +1,4 @@
-// A host cannot change the kernel, the swap or the clock of its machine. The machine is an emulated one, so that a failure harms nothing.
+// A host and its pods cannot change the kernel, the swap or the clock of its machine. The machine is an emulated one, so that a failure harms nothing.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,8 +10,10 @@ import type { Host } from '../../../harness/hosts/host.ts';
 import { waitForSystemd } from '../../../harness/hosts/systemd.ts';
 import { hostContainerOptions } from '../../../harness/lab/providers/containers/host-container.ts';
 import { createLabNetwork } from '../../../harness/lab/providers/containers/lab-network.ts';
+import { removeLab } from '../../../harness/lab/providers/containers/remove-lab.ts';
 import { readMachineFacts } from '../../../harness/lab/providers/engine/machine-facts.ts';
 import { silentProgress } from '../../../harness/util/progress.ts';
+import { runPrivileged } from '../../support/hosts/privileged-container.ts';
 import { EmulatedMachine } from './emulated-machine.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-shield-'));
@@ -19,6 +21,7 @@ const machine = new EmulatedMachine(folder, 'host-system');
 const WRAPPERS = join(import.meta.dirname, '../../../fixtures/images/server/root/usr/local/sbin');
 const STATE_SCRIPT = `cut -f 1 /proc/swaps; date +%Y; grep -c '^dummy ' /proc/modules; cd /proc/sys
 cat kernel/random/boot_id kernel/panic kernel/pid_max vm/swappiness vm/max_map_count fs/file-max net/core/rmem_max
+cat kernel/unprivileged_bpf_disabled /sys/module/nf_conntrack/parameters/hashsize
 cat net/netfilter/nf_conntrack_max /sys/kernel/mm/transparent_hugepage/enabled /sys/block/vda/queue/read_ahead_kb; true`;
 
 /** Boots one host as the provider does. The provider itself would use this machine's engine, which testcontainers has already found. */
@@ -80,6 +83,16 @@ describe('a host on an emulated machine', () => {
     expect(await machine.run(STATE_SCRIPT)).toBe(before);
   });
 
+  test.each([
+    'sysctl -w kernel.unprivileged_bpf_disabled=1 vm.max_map_count=88888; test $(sysctl -n vm.max_map_count) = 88888',
+    'echo never > /sys/kernel/mm/transparent_hugepage/enabled; echo 4096 > /sys/module/nf_conntrack/parameters/hashsize',
+    '! echo 4 > /sys/block/vda/queue/read_ahead_kb',
+    'echo b > /proc/sysrq-trigger',
+  ])('in a privileged container: %s', async (script) => {
+    await runPrivileged(host, script);
+    expect(await machine.run(STATE_SCRIPT)).toBe(before);
+  });
+
   test('with the wrappers of an installer, also what the kernel refuses succeeds', async () => {
     for (const name of ['modprobe', 'lsmod', 'sysctl', 'timedatectl', 'hwclock'])
       await host.upload(`/usr/local/sbin/${name}`, readFileSync(join(WRAPPERS, name)), { mode: 0o755 });
@@ -95,5 +108,12 @@ describe('a host on an emulated machine', () => {
     await onHost('reboot').catch(() => undefined);
     expect(Number(await machine.run(`docker wait holdfast-shield-${host.name}`))).toBeGreaterThan(0);
     expect(await machine.run(STATE_SCRIPT)).toBe(before);
+  });
+
+  test('a setting that has changed all the same is named when the lab ends', async () => {
+    await machine.run('sysctl -w vm.swappiness=7');
+    const notes: string[] = [];
+    await removeLab(new Docker({ socketPath: machine.socket }), 'shield', (text) => notes.push(text));
+    expect(notes).toEqual([expect.stringContaining('pod: /proc/sys/vm/swappiness was 60 and is 7. ')]);
   });
 });

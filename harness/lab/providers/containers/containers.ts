@@ -178,10 +178,10 @@ export class ContainersProvider implements Provider {
     return this.#createTestbed(descriptor);
   }
 
-  async destroy(runId?: string): Promise<readonly string[]> {
+  async destroy(runId?: string, note?: (text: string) => void): Promise<readonly string[]> {
     // The watchdogs are disarmed first, so that none starts a container during the removal.
     await disarmAllWatchdogs(runId);
-    return removeLab(this.#docker, runId).finally(() => removeLabFolder(runId));
+    return removeLab(this.#docker, runId, note).finally(() => removeLabFolder(runId));
   }
 
   #hostSteps(

@@ -1,6 +1,6 @@
 // Keeps a host from changing the kernel that it shares with the machine. Installers and kubelet set sysctls, load modules, and switch off
-// swap. Each of these succeeds on the host, and has no effect on the machine. This guards against programs that mean no harm: root on a
-// host could still mount /proc again.
+// swap. Each of these succeeds on the host, and has no effect on the machine. fixtures/images/host-system/pod-shield does the same for
+// privileged pods. This guards against programs that mean no harm: root on a host could still mount /proc again.
 
 /** The seccomp filter answers these calls with success, without performing them. It also covers privileged pods. */
 const PRETENDED_SYSTEM_CALLS =
@@ -23,7 +23,8 @@ export function withSystemCallFilter(options: readonly string[] = []): string[] 
  * host change the size of the conntrack table. The image's entry point makes the rest of /sys read-only.
  */
 export const PRIVATE_KERNEL_SETTINGS_SCRIPT = `copies=/run/kernel-settings
-for path in /proc/sys/* /proc/sys/net/netfilter/nf_conntrack_max /sys/kernel/mm/transparent_hugepage; do
+for path in /proc/sys/* /proc/sys/net/netfilter/nf_conntrack_max /sys/kernel/mm/transparent_hugepage \\
+  /sys/module/nf_conntrack/parameters/hashsize; do
   [ -e $path ] && [ $path != /proc/sys/net ] || continue
   mkdir -p $copies\${path%/*}
   # Settings that can only be written, such as drop_caches, become empty files.

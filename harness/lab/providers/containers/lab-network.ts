@@ -15,6 +15,7 @@ import {
   setInotifyLimitsScript,
 } from '../engine/inotify.ts';
 import type { MachineFacts } from '../engine/machine-facts.ts';
+import { kernelSettingsLabel } from '../engine/machine-settings.ts';
 import { instancesToTry, shiftTopologyAddresses, type TakenNetwork } from './instances.ts';
 import {
   ALL_LABS_FILTER,
@@ -33,7 +34,7 @@ import {
 export async function createLabNetwork(
   docker: Docker,
   request: ProvisionOptions,
-  { inotify }: MachineFacts,
+  { inotify, settings }: MachineFacts,
 ): Promise<TestbedDescriptor> {
   const labs = await docker.listNetworks({ filters: ALL_LABS_FILTER });
   if (labs.some(({ Labels }) => Labels?.[RUN_LABEL] === request.runId)) {
@@ -41,11 +42,11 @@ export async function createLabNetwork(
       hint: `remove it first: holdfast down --cluster ${request.runId}`,
     });
   }
-  const extraLabels = originalInotifyLimitsLabel(
+  const inotifyLabel = originalInotifyLimitsLabel(
     inotify,
     labs.map(({ Labels }) => Labels ?? {}),
   );
-  return createNetworkInFreeRange(docker, request, extraLabels);
+  return createNetworkInFreeRange(docker, request, { ...inotifyLabel, ...kernelSettingsLabel(settings) });
 }
 
 /**

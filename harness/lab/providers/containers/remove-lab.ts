@@ -7,6 +7,7 @@ import { findImageWithTools, runOnEngineMachine, withMachineLock } from '../engi
 import { parseBridgeRules, REMOVE_UNUSED_RULES_SCRIPT } from '../engine/firewall.ts';
 import { originalInotifyLimits, setInotifyLimitsScript } from '../engine/inotify.ts';
 import { readMachineFacts } from '../engine/machine-facts.ts';
+import { describeChangedSettings } from '../engine/machine-settings.ts';
 import { ALL_LABS_FILTER, labelFilter, runLabels } from './labels.ts';
 import { thawContainer } from './thaw.ts';
 
@@ -14,10 +15,15 @@ const REMOVAL_TIMEOUT_MS = 60_000;
 
 /**
  * Removes containers, volumes, firewall rules and the network of one run, or of all runs. Idempotent.
+ * @param note gets the kernel settings of the machine that have changed since the lab was created
  * @returns descriptions of what was removed
  * @throws HoldfastError with all failures, after trying everything
  */
-export async function removeLab(docker: Docker, runId?: string): Promise<readonly string[]> {
+export async function removeLab(
+  docker: Docker,
+  runId?: string,
+  note?: (text: string) => void,
+): Promise<readonly string[]> {
   const removed: string[] = [];
   const errors: Error[] = [];
   const attempt = async (what: string, removal: () => Promise<unknown>): Promise<void> => {
@@ -52,7 +58,7 @@ export async function removeLab(docker: Docker, runId?: string): Promise<readonl
     for (const { Id, Name } of networks)
       await attempt(`network ${Name}`, () => docker.getNetwork(Id).remove());
     await attempt('firewall rules', async () => {
-      removed.push(...(await restoreMachine(docker, networks)));
+      removed.push(...(await restoreMachine(docker, networks, note)));
       return false;
     });
   });
@@ -88,10 +94,15 @@ async function removeContainer(docker: Docker, id: string): Promise<void> {
 async function restoreMachine(
   docker: Docker,
   removedNetworks: readonly Docker.NetworkInspectInfo[],
+  note: ((text: string) => void) | undefined,
 ): Promise<readonly string[]> {
   const image = await findImageWithTools(docker);
   const machine = image && (await readMachineFacts(docker, image));
   if (!image || !machine) return [];
+  const changes = removedNetworks.flatMap(
+    ({ Labels }) => describeChangedSettings(Labels ?? {}, machine.settings) ?? [],
+  );
+  for (const text of new Set(changes)) note?.(text);
   const isLast = (await docker.listNetworks({ filters: ALL_LABS_FILTER })).length === 0;
   const former = removedNetworks
     .map(({ Labels }) => originalInotifyLimits(Labels ?? {}))

@@ -15,10 +15,16 @@ import { expectsLocalEngine } from './engine.ts';
 import { findImageWithTools, runInContainer } from './engine-machine.ts';
 import type { InotifyLimits } from './inotify.ts';
 import type { KernelDescription } from './kernel-features.ts';
+import {
+  type KernelSettings,
+  parseKernelSettings,
+  PRINT_KERNEL_SETTINGS_SCRIPT,
+} from './machine-settings.ts';
 
 export interface MachineFacts extends MachinePrivileges {
   readonly kernel: KernelDescription;
   readonly inotify: InotifyLimits;
+  readonly settings: KernelSettings;
   readonly cpu: MachineCpuTime;
   readonly usableCores: number;
   /** Set if QEMU imitates the CPU in software. */
@@ -39,6 +45,7 @@ echo '@@ loaded'; cat /proc/modules; [ ! -d /proc/sys/net/bridge ] || echo 'br_n
 [ ! -d /lib/modules ] || { echo '@@ installed'; cut -d : -f 1 "$modules/modules.builtin" "$modules/modules.dep"; }
 [ ! -e /sys/fs/cgroup/cgroup.controllers ] || echo '@@ cgroup v2'
 ! grep -q 'QEMU TCG' /proc/cpuinfo || echo '@@ emulated'
+echo '@@ settings'; ${PRINT_KERNEL_SETTINGS_SCRIPT}
 echo '@@ disk'; stat -f -c '%a %S' "$STORAGE"
 echo '@@ cpu'; cat ${MACHINE_CPU_FILES.join(' ')}
 echo '@@ memory'; cat /proc/meminfo`;
@@ -95,6 +102,7 @@ function parseMachineFacts(output: string): MachineFacts {
       installedModules: text('installed'),
     },
     inotify: { max_user_instances: instances, max_user_watches: watches },
+    settings: parseKernelSettings(text('settings')),
     cpu: parseMachineCpuTime(text('cpu')),
     usableCores,
     isEmulated: sections.has('emulated'),

@@ -60,7 +60,7 @@ export function runWarnings(report: RunReport): ReportBlock[] {
       ]),
     ),
     factsBlock(['Not checked', ...(userFiles?.notChecked ?? [])]),
-    paragraphBlock(...[describeUntested(report.topology) ?? []].flat()),
+    paragraphBlock(...[describeUntested(report.topology, report.untested) ?? []].flat()),
     paragraphBlock(
       ...(results.some(({ drill }) => drill && !drill.applied)
         ? [{ text: 'The record of the drill, for filing, is drill.md.', href: 'drill.md' }]
