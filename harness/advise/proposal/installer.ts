@@ -21,18 +21,25 @@ export function findMachineMaker(tree: SourceTree, files: readonly string[]): st
 }
 
 const UBUNTU_RELEASES: Readonly<Record<string, string>> = {
-  xenial: '16.04',
-  bionic: '18.04',
   focal: '20.04',
   jammy: '22.04',
   noble: '24.04',
+  resolute: '26.04',
 };
 const DEBIAN_RELEASES: Readonly<Record<string, string>> = {
-  buster: '10',
   bullseye: '11',
   bookworm: '12',
   trixie: '13',
 };
+
+/** `init` proposes only these systems. The scheduled workflow builds an installer on each. */
+export const PROPOSED_SYSTEMS: readonly string[] = [
+  ...['11', '12', '13'].map((release) => `debian:${release}`),
+  ...['20.04', '22.04', '24.04', '26.04'].map((release) => `ubuntu:${release}`),
+  ...['8', '9'].map((release) => `rockylinux:${release}`),
+  ...['8', '9', '10'].map((release) => `almalinux:${release}`),
+  ...['9', '10'].map((release) => `quay.io/centos/centos:stream${release}`),
+];
 
 /** Returns the container image of the system in a box such as bento/ubuntu-22.04. */
 function imageOfBox(box: string): string | undefined {
@@ -44,7 +51,7 @@ function imageOfBox(box: string): string | undefined {
   const [, family, major] = /(rocky|alma|centos)\D*(\d+)/.exec(name) ?? [];
   if (ubuntu !== undefined) return `ubuntu:${ubuntu}`;
   if (debian !== undefined) return `debian:${debian}`;
-  if (family === 'centos') return Number(major) >= 9 ? `quay.io/centos/centos:stream${major}` : undefined;
+  if (family === 'centos') return `quay.io/centos/centos:stream${major}`;
   return family && `${family}linux:${major}`;
 }
 
@@ -57,7 +64,7 @@ export function chooseOs(text: string, boxes: readonly string[] = []): Evidence 
   if (!INSTALLS_KUBERNETES_PATTERN.test(text) || !CREATES_CLUSTER_PATTERN.test(text)) return undefined;
   const [box, another] = new Set(boxes);
   if (box !== undefined) {
-    const image = another === undefined ? imageOfBox(box) : undefined;
+    const image = another === undefined ? PROPOSED_SYSTEMS.find((one) => one === imageOfBox(box)) : undefined;
     return {
       value: image ?? FILL_IN,
       source: `${image ? 'like' : 'a current container image like'} the box ${[...new Set(boxes)].join(' or ')}`,

@@ -91,7 +91,7 @@ export function imageSpecs(
     ...hostSystemSpecs(profile.programs),
     // These images have the programs of Debian 12, whatever the Kubernetes release.
     dockerfileSpec('no-newer-programs', 'newer-programs', fromDebian),
-    dockerfileSpec('rpm-host-system', 'host-system', { ...fromBase, NEWER_IMAGE: 'no-newer-programs' }),
+    hostSystemSpec('rpm-host-system', 'no-newer-programs'),
     dockerfileSpec('rpm-host', 'rpm-host', { HOST_SYSTEM_IMAGE: 'rpm-host-system' }),
     { name: 'host', recipe: baked },
     ...installerImageSpecs(os, official ? '' : hasPackages ? PACKAGED_COREDNS_VERSION : 'none'),
@@ -107,21 +107,33 @@ export function imageSpecs(
 
 /** What holdfast runs on a host, and the plugins of its pod network. A blank host has them outside the installer's PATH. */
 const TOOLS = [
-  'node tini socat conntrack tcpdump arping',
+  'node perl tini killall socat conntrack tcpdump arping',
   ...['bridge', 'host-local', 'portmap', 'loopback'].map((plugin) => `/usr/lib/cni/${plugin}`),
 ].join(' ');
 const DEBIAN_SUITE_BY_TAG: Readonly<Record<string, string>> = { 12: 'bookworm', 13: 'trixie' };
 
+/** Current installers need Python 3.11 or newer on the control machine. */
+const CONTROL_OS = 'debian:13';
+
+/** Returns the suite of an official image of Debian, which holdfast can also make from packages. */
+function debianSuiteOf(os: string): string | undefined {
+  const [, tag] = /^(?:docker\.io\/)?(?:library\/)?debian:(12|13|bookworm|trixie)(?:-slim)?$/.exec(os) ?? [];
+  return tag && (DEBIAN_SUITE_BY_TAG[tag] ?? tag);
+}
+
 function installerImageSpecs(os: string, coreDnsVersion: string): readonly ImageSpec[] {
-  const [, tag = ''] =
-    /^(?:docker\.io\/)?(?:library\/)?debian:(12|13|bookworm|trixie)(?:-slim)?$/.exec(os) ?? [];
-  const suite = DEBIAN_SUITE_BY_TAG[tag] ?? tag;
+  const system = (name: string, registryImage: string): ImageSpec => {
+    const suite = debianSuiteOf(registryImage);
+    return { name, recipe: { kind: 'debian', registryImage, ...(suite !== undefined && { suite }) } };
+  };
   const server = (name: string, from: string): ImageSpec =>
     dockerfileSpec(name, 'server', { OS_IMAGE: from, TOOLS_IMAGE: 'tools' });
   return [
-    { name: 'os', recipe: { kind: 'debian', registryImage: os, ...(suite !== '' && { suite }) } },
+    system('os', os),
+    system('control-os', CONTROL_OS),
     dockerfileSpec('tools', 'portable', { HOST_IMAGE: 'host-system' }, { PROGRAMS: TOOLS }),
     server('server', 'os'),
+    server('control-server', 'control-os'),
     server('host-server', 'host'),
     dockerfileSpec(
       'machine-image',
@@ -129,9 +141,8 @@ function installerImageSpecs(os: string, coreDnsVersion: string): readonly Image
       { SERVER_IMAGE: 'host-server' },
       { COREDNS_VERSION: coreDnsVersion },
     ),
-    ...(['server', 'machine-image'] as const).map((host) =>
-      dockerfileSpec(controlImageOf(host), 'control', { HOST_IMAGE: host }),
-    ),
+    dockerfileSpec(controlImageOf('server'), 'control', { HOST_IMAGE: 'control-server' }),
+    dockerfileSpec(controlImageOf('machine-image'), 'control', { HOST_IMAGE: 'machine-image' }),
   ];
 }
 
@@ -155,8 +166,14 @@ function hostSystemSpecs(programs: HostPrograms): readonly ImageSpec[] {
     dockerfileSpec('newer-programs', 'newer-programs', { DEBIAN_IMAGE: 'debian' }, args),
     ...(archives.length > 0 ? fromMakers : []),
   ];
-  const parents = { BASE_IMAGE: 'base', NEWER_IMAGE: layers.at(-1)?.name ?? '' };
-  return [...layers, dockerfileSpec('host-system', 'host-system', parents)];
+  return [...layers, hostSystemSpec('host-system', layers.at(-1)?.name ?? '')];
+}
+
+/** @param newer the image with containerd and etcd */
+function hostSystemSpec(name: string, newer: string): ImageSpec {
+  const parents = { BASE_IMAGE: 'base', NEWER_IMAGE: newer };
+  const bundle = { entry: 'pod-shield/main.ts', output: 'pod-shield.mjs' };
+  return { name, recipe: { kind: 'build', context: 'host-system', parents, args: {}, bundle } };
 }
 
 const PACKAGED_COREDNS_VERSION = '1.8.4';

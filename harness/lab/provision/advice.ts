@@ -21,9 +21,10 @@ const LIMITS: readonly (readonly [message: RegExp, advice: string])[] = [
     /\[ERROR SystemVerification\]: cgroups v1|not run on a host using cgroup v1/i,
     'this machine has cgroup v1: use a machine with cgroup v2, or set failCgroupV1: false for kubelet in the lab',
   ],
+  [/bpf.*(not supported|not implemented)/i, "this machine's kernel lacks a feature of eBPF"],
   [
-    /bpf.*(not supported|not permitted|not mounted|read-only)/i,
-    "a host of a lab cannot mount the file system for eBPF, or this machine's kernel lacks it",
+    /future feature annotations is not defined|requires Python 3\.\d+ or newer on the target/i,
+    "the control machine's Ansible needs a newer Python on the hosts: begin with the command pip install 'ansible<10'",
   ],
 ];
 const RED_HAT_PATTERN =
@@ -43,6 +44,11 @@ export function withAdvice(
     ...LIMITS.flatMap(([pattern, advice]) => (pattern.test(message) ? advice : [])),
     ...(isDebian && RED_HAT_PATTERN.test(message)
       ? ['this step is for the family of RHEL: name such an image, as in os: rockylinux:9']
+      : []),
+    ...(!isDebian && /no route to host/i.test(message)
+      ? [
+          'a Minimal Install of the RHEL family runs firewalld: open the ports, or disable it with the key image if your hosts have none',
+        ]
       : []),
     ...(hint ? [hint] : []),
   ];

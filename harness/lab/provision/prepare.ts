@@ -17,7 +17,7 @@ const APT_LISTS_FOLDER = `${SHARED_FOLDER}/apt-lists`;
 const PROVISIONING_MARKER = '/etc/holdfast/is-provisioning';
 /** This file leads to the system's certificate authorities, for programs that bring their own. */
 export const AUTHORITIES_PATH = '/etc/holdfast/authorities.crt';
-export const AUTHORITY_VARIABLES = ['REQUESTS_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS'].map(
+export const AUTHORITY_VARIABLES = ['REQUESTS_CA_BUNDLE', 'NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE'].map(
   (name) => `${name}=${AUTHORITIES_PATH}`,
 );
 
@@ -40,6 +40,11 @@ if ! printf %s "$2" | cmp -s - $anchor; then
   printf '[global]\\ncert = ${AUTHORITIES_PATH}\\n' > /etc/xdg/pip/pip.conf
   printf '[Resolve]\\nDNS=%s\\n' "$1" > /usr/lib/systemd/resolved.conf.d/holdfast.conf
   echo "nameserver $1" > /etc/resolv.conf
+  # systemd-resolved has read Docker's name server at boot, and would offer that to kubelet. On a server, programs ask its stub.
+  if systemctl is-active --quiet systemd-resolved 2> /dev/null; then
+    systemctl restart systemd-resolved
+    ln -sf ../run/systemd/resolve/stub-resolv.conf /etc/resolv.conf
+  fi
 fi
 sed -i 's/^hosts: files$/hosts: files dns/' /etc/nsswitch.conf
 ! grep -q '^nameserver 127.0.0.11$' /etc/resolv.conf || echo "nameserver $1" > /etc/resolv.conf`;

@@ -66,20 +66,28 @@ export async function prepareImages(
 ): Promise<LabImageSet> {
   // Blank hosts need no release.
   const prepared = await prepareImageBuild(host === 'server' ? undefined : profile, phase, signal, mirror);
-  requireSupportedCgroupVersion(
-    profile,
-    (await prepared.docker.info()) as { readonly CgroupVersion?: string },
-  );
+  const engine = (await prepared.docker.info()) as { readonly CgroupVersion?: string };
+  requireSupportedCgroupVersion(profile, engine);
+  if (engine.CgroupVersion === '2' && /centos:(centos)?7/.test(plan?.os ?? '')) {
+    throw new EnvironmentError(
+      'CentOS 7 cannot boot in a container on this machine: its systemd does not start with cgroup v2',
+      {
+        hint: 'name a newer system in os, or boot the machine with systemd.unified_cgroup_hierarchy=0',
+      },
+    );
+  }
   return phase('images', async (progress) => {
     const images = await ensureImages({ ...prepared, progress, host, os: plan?.os });
     const { path } = plan?.image ?? {};
     if (path === undefined) return images;
     const extend = (parent: string): Promise<string> =>
       buildOwnHostImage(path, parent, { ...prepared, progress });
+    // The control machine has Debian, on which a Dockerfile for another distribution would fail.
+    const control = /debian/.test(plan?.os ?? 'debian') ? images.control : undefined;
     return {
       ...images,
       host: await extend(images.host),
-      ...(images.control !== undefined && { control: await extend(images.control) }),
+      ...(control !== undefined && { control: await extend(control) }),
     };
   });
 }
