@@ -167,6 +167,13 @@ ports() {
   [ -z "$free" ] || fact ports "$range" "$free"
 }
 
+# is_loaded_at_boot MODULE: succeeds if a list of modules names it, or if a unit or a script of the boot loads it.
+is_loaded_at_boot() {
+  pattern="$(echo "$1" | sed 's/_/[-_]/g')([[:space:];\"']|$)"
+  grep -Rqs -E "^[[:space:]]*$pattern" /etc/modules /etc/modules-load.d /usr/lib/modules-load.d /usr/local/lib/modules-load.d ||
+    grep -rqs -E "^[^#]*modprobe (.* )?$pattern" /etc/systemd/system /usr/lib/systemd/system /etc/sysconfig/modules /etc/rc.local /etc/rc.d /etc/rc.modules
+}
+
 modules() {
   for module in br_netfilter overlay; do
     ! grep -rqsx $module /etc/modules /etc/modules-load.d /usr/lib/modules-load.d || fact kept $module
@@ -174,9 +181,11 @@ modules() {
     file=$(grep -slE "^(blacklist +$module *$|install +$module +[a-z/]*(false|true))" /etc/modprobe.d/*.conf | head -n 1)
     [ -z "$file" ] || fact module $module "$file"
   done
-  in_container || ! grep -q '^br_netfilter ' /proc/modules ||
-    grep -rqsE '^br_netfilter|modprobe br_netfilter' /etc/modules* /usr/lib/modules-load.d /etc/systemd/system /usr/lib/systemd/system ||
-    fact unset br_netfilter /etc/modules-load.d
+  in_container || ! grep -q '^br_netfilter ' /proc/modules || is_loaded_at_boot br_netfilter || fact unset br_netfilter /etc/modules-load.d
+  # A lab's modprobe loads nothing, so no reboot would show this. It lists the modules that the installer asked for.
+  sort -u /etc/holdfast/loaded-modules 2> /dev/null | while read -r module; do
+    is_loaded_at_boot "$module" || fact loaded "$module"
+  done
 }
 
 configured_in() {

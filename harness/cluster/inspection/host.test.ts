@@ -68,3 +68,17 @@ test('a pod resolves its server with its own names, although its kubeconfig is r
     server_in "$file" "$file"; rm -r "$root" "$file"`;
   expect(execFileSync('sh', { input, encoding: 'utf8' })).toMatch(/:6443\t192\.0\.2\.11\n$/);
 });
+
+test.each([
+  ['modules-load.d/k8s.conf', ' ip_vs \\n', true],
+  ['modules', 'ip-vs conn_tab_bits=12', true],
+  ['systemd/system/k3s.service', 'ExecStartPre=-/sbin/modprobe -a overlay ip_vs', true],
+  ['sysconfig/modules/ipvs.modules', 'modprobe -- ip_vs', true],
+  ['modules-load.d/k8s.conf', 'ip_vs_rr\\n# ip_vs', false],
+  ['rc.local', '# modprobe ip_vs', false],
+])('%s with "%s" keeps the module that an installer has loaded: %s', (file, text, isKept) => {
+  const input = `etc=$(mktemp -d); trap 'rm -r $etc' EXIT
+${FUNCTIONS.replaceAll(/\/(etc|usr\/lib)\//g, '$etc/')}
+mkdir -p $etc/holdfast "$(dirname $etc/${file})"; echo ip_vs > $etc/holdfast/loaded-modules; printf '${text}' > $etc/${file}; modules`;
+  expect(/^loaded\sip_vs$/m.test(execFileSync('sh', { input, encoding: 'utf8' }))).toBe(!isKept);
+});

@@ -8,6 +8,10 @@ echo '@@ routes'; ip -4 -oneline route show table all; ip -6 -oneline route show
 echo '@@ static neighbours'; ip neigh show nud permanent; ip -4 neigh show proxy; ip -6 neigh show proxy
 echo '@@ rules'; { iptables-save; arptables-save; } | grep -i holdfast`;
 
+/** Matches the rules of kube-proxy, Docker and the pod networks, which come and go with pods, or differ at each boot. */
+export const POD_RULES_PATTERN =
+  /KUBE-|CNI-|DOCKER|cali[-:]|CILIUM|cilium|FLANNEL|flanneld|WEAVE|ANTREA|Antrea|kube-router/;
+
 type SectionLineLookup = (title: string) => readonly string[];
 
 /** Normalizes the configuration of the host's main interface and its VLANs, omitting everything that changes by itself. */
@@ -32,22 +36,38 @@ export function networkFingerprint(
       : hasKubeVip && !own.startsWith(`${address}/`) && (own.endsWith('/32') || flags.includes('deprecated'));
     return !devices.has(name) || changes || isVirtual || isFloating(own.split('/')[0] ?? '') ? [] : [own];
   });
-  // Transient routes are ignored: network plugins add and remove routes with pods, and routers keep re-announcing theirs.
+  // Transient routes are ignored: routers keep re-announcing theirs, and pod networks add and remove routes with pods.
   const isLasting = (line: string): boolean =>
-    !/ table local | proto ra | expires /.test(line) &&
+    !/ table local | expires /.test(line) &&
+    !isOfRoutingProgram(line) &&
     !line.split(/\s+/).some((word) => word === vip.address || isFloating(word)) &&
     isOnDevice(line);
   return {
-    'firewall rules of holdfast': joinSorted(linesOf('rules')),
+    // Calico names its chains after namespaces, such as holdfast's.
+    'firewall rules of holdfast': joinSorted(
+      linesOf('rules').filter((line) => !POD_RULES_PATTERN.test(line)),
+    ),
     'queueing disciplines': joinSorted(
       linesOf('queues')
-        .filter(isOnDevice)
+        // Cilium and Calico attach their eBPF programs to a clsact.
+        .filter((line) => isOnDevice(line) && !line.startsWith('qdisc clsact '))
         .map((line) => line.replaceAll(/ (refcnt|direct_packets_stat) \d+/g, '').trimEnd()),
     ),
     addresses: joinSorted(addresses),
     routes: joinSorted(linesOf('routes').filter(isLasting).map(withoutLinkStateFlags)),
     'static neighbours': joinSorted(linesOf('static neighbours').filter(isOnDevice)),
   };
+}
+
+/**
+ * A program that maintains routes marks them with its protocol, such as 80 for Calico and bird for BGP. Cilium takes the kernel's mark, but the
+ * kernel's own routes have no gateway. Routes without a mark count, because nothing may put them back after a fault.
+ */
+function isOfRoutingProgram(route: string): boolean {
+  const [, protocol = 'boot'] = / proto (\S+)/.exec(route) ?? [];
+  return protocol === 'kernel'
+    ? route.includes(' via ')
+    : !['boot', 'static', 'dhcp', 'keepalived'].includes(protocol);
 }
 
 /** Splits each line of `ip address` into words. Example line: "38: eth0 inet 10.10.102.91/23 brd …". */

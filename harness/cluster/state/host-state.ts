@@ -51,7 +51,7 @@ const UNIT_PROPERTIES = [
  * /run/k3s/containerd.
  */
 const TRANSIENT_MOUNT_PATTERN =
-  /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns))/;
+  /^\/(proc|sys|snap\/|run\/(user|credentials|snapd|(ipc|uts|pid)ns)|(run|var)\/(.*\/)?(kubelet|containerd|docker|crio|containers|netns|calico|cilium))/;
 
 /** The kernel truncates process names to this length. */
 export const MAX_PROCESS_NAME_LENGTH = 15;

@@ -62,6 +62,8 @@ ${links}
     /** Host → its lines of /proc/net/tcp. */
     readonly links?: Readonly<Record<string, string>>;
     readonly dns?: Replicas;
+    /** The pods of a DaemonSet that installs a pod network, which should have one. */
+    readonly networkPods?: readonly object[];
     /** Masters whose apiserver says so. */
     readonly notReady?: readonly string[];
   }
@@ -91,6 +93,16 @@ ${links}
           ...controlPlanePodsByReadiness(topology, new Map(Object.entries({ ...allPods, ...pods }))),
           containers: seen.containers ?? [],
         }),
+      request: (_: string, path: string) => {
+        const spec = { hostNetwork: true, volumes: [{ hostPath: { path: '/etc/cni/net.d' } }] };
+        const daemonSet = {
+          metadata: { name: 'calico-node' },
+          spec: { template: { spec } },
+          status: { desiredNumberScheduled: 1 },
+        };
+        const items = seen.networkPods && (path.includes('/daemonsets') ? [daemonSet] : seen.networkPods);
+        return Promise.resolve({ status: 200, body: JSON.stringify({ items }) });
+      },
       dnsReplicas: () => Promise.resolve(seen.dns),
       etcdHealthy: () => Promise.resolve(etcdEndpoints(topology)),
       vrrpInstances: () => Promise.resolve(instances),
@@ -116,6 +128,22 @@ ${links}
 
   const firstMissing = async (topology: DescribedTopology, seen: Seen): Promise<string> =>
     (await attemptsOn(topology, seen)()).missing;
+
+  test('waits for the pods of the pod network, also if the API has not noticed their end', async () => {
+    const pod = (status: string, id: string) => ({
+      metadata: { name: 'calico-node-a' },
+      spec: { nodeName: 'cp-2' },
+      status: {
+        conditions: [{ type: 'Ready', status }],
+        containerStatuses: [{ containerID: `containerd://${id}` }],
+      },
+    });
+    expect(await firstMissing(STACKED, { networkPods: [pod('True', RUNNING_CONTAINER)] })).toBe('steady');
+    for (const networkPods of [[], [pod('False', RUNNING_CONTAINER)], [pod('True', 'ended')]])
+      expect(await firstMissing(STACKED, { networkPods })).toContain(
+        'pod network missing: no, not ready: calico-node',
+      );
+  });
 
   test('requires the VIP on the master that the live configuration prefers', async () => {
     expect(await firstMissing(STACKED, {})).toBe('steady');

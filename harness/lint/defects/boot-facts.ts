@@ -8,6 +8,10 @@ interface BootDefectText extends Pick<Defect, 'id' | 'what' | 'consequence' | 'p
   readonly program?: string;
 }
 
+/** The kernel loads these modules by itself when a mount, a firewall rule or an interface needs them. */
+const LOADED_ON_DEMAND_PATTERN =
+  /^(overlay|x_tables|vxlan|ipip|dummy|tun|(nf|nft|xt|ipt|ip6?table)_.*|ip6?_(tables|set.*))$/;
+
 /** Maps each kind of host fact to a function that describes the defect, given the host and the fact's fields. */
 export const BOOT_DEFECT_BY_FACT_KIND: Readonly<
   Record<string, (host: string, first: string, second: string, third: string) => BootDefectText>
@@ -110,6 +114,14 @@ export const BOOT_DEFECT_BY_FACT_KIND: Readonly<
     remedy: `add ${name}${name.includes('.') ? '=1' : ''} to a file in ${folder}`,
     // The other settings are only notes, because most distributions and network plugins turn them on by themselves.
     severity: name.includes('bind') ? 'weakness' : 'note',
+  }),
+  loaded: (host, name) => ({
+    id: 'module-not-kept',
+    what: `your installer loads the kernel module ${name} on ${host}, but no file keeps it`,
+    consequence: 'it is gone after the next boot, unless a program loads it',
+    proof: 'it is in neither /etc/modules-load.d nor a unit',
+    remedy: `add ${name} to a file in /etc/modules-load.d`,
+    severity: LOADED_ON_DEMAND_PATTERN.test(name) ? 'note' : 'weakness',
   }),
   forgotten: (host, name) => ({
     id: name.includes('.') ? 'sysctl-not-kept' : 'module-not-kept',
