@@ -2,6 +2,7 @@
 import { unescape } from 'node:querystring';
 import { headersByName, parseAddress } from './headers.ts';
 import type { AnswerHead } from './inside/protocol.ts';
+import type { DownloadRecord } from './record.ts';
 
 /** After a redirect of one of these files, apt and Git ask the new place for the rest of the repository. */
 const FIRST_FILE_PATTERN = /(?:(?:(?<=\/)dists\/.+\/)?(?<=\/)(?:In)?Release|(?<=\/)info\/refs)$/;
@@ -13,7 +14,7 @@ const pathOf = ({ origin, pathname }: URL): string => `${origin}${unescape(pathn
 const addressOf = (url: URL): string => `${pathOf(url)}${unescape(url.search)}`;
 
 export function isMirrorList({ hostname, pathname }: URL): boolean {
-  return /mirror[.-]?list|metalink|\/mirrors\.txt$/.test(`${hostname}${pathname}`);
+  return /(^|[/.])(mirror[.-]?list|metalink)($|[/.])|\/mirrors\.txt$/.test(`${hostname}${pathname}`);
 }
 
 export class Leads {
@@ -21,6 +22,14 @@ export class Leads {
   /** Any address that begins with one of these, or with one of the mirrors, is allowed. */
   readonly #folders = new Set<string>();
   readonly #mirrors = new Set<string>();
+
+  /** @param earlier the downloads of the lab before this gateway started. dnf keeps a mirror list on the host, and does not ask for it again. */
+  constructor(earlier: readonly DownloadRecord[] = []) {
+    for (const { url, onMirror } of earlier) {
+      const address = unescape(url);
+      if (onMirror && address.endsWith(onMirror)) this.#mirrors.add(address.slice(0, -onMirror.length));
+    }
+  }
 
   allows(url: URL): boolean {
     const path = pathOf(url);

@@ -5,10 +5,11 @@ import { setDefaultCACertificates } from 'node:tls';
 import { hostsOfLab, type TestbedDescriptor } from '../../domain/description.ts';
 import { explainError } from '../../util/errors.ts';
 import { keepPassedSecret, keepVariablesSecret, type PassingCommands } from '../../util/passed-secrets.ts';
+import { proxyEnvVariables } from '../../util/proxy.ts';
 import { providerDefinition } from '../providers/providers.ts';
 import { cacheSettings, DownloadCache } from './cache.ts';
 import { Downloader } from './downloader.ts';
-import { downloadRecordPath, type DownloadRecord } from './record.ts';
+import { downloadRecordPath, type DownloadRecord, readDownloads } from './record.ts';
 import { Relay } from './relay.ts';
 import { secretsAmong } from './requests.ts';
 import { authoritiesOf } from './transport.ts';
@@ -32,7 +33,8 @@ async function serve({ descriptor, argv, variables, passing = [] }: GatewayOrder
   for (const commands of passing) keepPassedSecret(commands, hostsOfLab(descriptor.topology));
   keepVariablesSecret(variables);
   // Node.js verifies a proxy with its default authorities.
-  setDefaultCACertificates(authoritiesOf(process.env));
+  if (proxyEnvVariables().HTTPS_PROXY?.startsWith('https:'))
+    setDefaultCACertificates(authoritiesOf(process.env));
   const record = (one: DownloadRecord): void => {
     try {
       appendFileSync(downloadRecordPath(descriptor.runId), `${JSON.stringify(one)}\n`);
@@ -43,7 +45,8 @@ async function serve({ descriptor, argv, variables, passing = [] }: GatewayOrder
   };
   const cache = await DownloadCache.open(cacheSettings());
   const downloader = new Downloader(new Upstream({ listed, env: process.env }), cache);
-  const relay = new Relay({ listed, secrets: secretsAmong(variables, process.env), downloader, record });
+  const secrets = secretsAmong(variables, process.env);
+  const relay = new Relay({ listed, secrets, downloader, record, earlier: readDownloads(descriptor.runId) });
   const provider = await providerDefinition(descriptor.provider).open();
   const machine = await provider.openGatewayMachine?.(descriptor);
   if (!machine) throw new Error(`the provider ${provider.name} has no gateway`);

@@ -21,6 +21,8 @@ import { type Download, downloadFor, type DownloadRules, maskAddress, Refusal } 
 
 export interface RelayOptions extends Omit<DownloadRules, 'leads'> {
   readonly downloader: Downloader;
+  /** What the lab has downloaded before this gateway started. */
+  readonly earlier?: readonly DownloadRecord[];
   readonly record: (one: DownloadRecord) => void;
 }
 
@@ -60,12 +62,13 @@ async function send(
 
 export class Relay {
   readonly #options: RelayOptions;
-  readonly #leads = new Leads();
+  readonly #leads: Leads;
   readonly #recorded = new Set<string>();
   readonly #mask = createSecretMasker();
 
   constructor(options: RelayOptions) {
     this.#options = options;
+    this.#leads = new Leads(options.earlier);
   }
 
   async serve(request: Http2ServerRequest, response: Http2ServerResponse): Promise<void> {
@@ -119,7 +122,7 @@ export class Relay {
       if (bytes > MAX_MIRROR_LIST_BYTES) yield* held.splice(0);
     }
     const list = Buffer.concat(held);
-    if (head.status === 200 && list.length > 0) {
+    if (head.status === 200 && bytes > 0 && bytes <= MAX_MIRROR_LIST_BYTES) {
       const isPacked = /gzip|deflate/.test(headersByName(head.headers)['content-encoding'] ?? '');
       const text = isPacked ? unzipSync(list, { maxOutputLength: MAX_MIRROR_LIST_BYTES }) : list;
       this.#leads.learnFromMirrorList(text.toString());

@@ -10,7 +10,7 @@ import { type DescribedTopology, describePlan, type Topology } from '../../domai
 import type { Host } from '../../hosts/host.ts';
 import type { ControlMachine, Testbed } from '../../hosts/provider.ts';
 import { waitForSystemd } from '../../hosts/systemd.ts';
-import { briefErrorReason, UsageError } from '../../util/errors.ts';
+import { asError, briefErrorReason, UsageError } from '../../util/errors.ts';
 import { keepPassedSecret } from '../../util/passed-secrets.ts';
 import { trackTask } from '../../util/progress.ts';
 import { runSteps, StepError, type StepDuration } from '../../util/steps.ts';
@@ -33,7 +33,7 @@ import {
   readDownloads,
   saveDownloads,
 } from '../gateway/record.ts';
-import { ensureGateway, requireGateway } from '../gateway/start.ts';
+import { ensureGateway, GatewayEndedError, requireGateway } from '../gateway/start.ts';
 import { LOGAPI_IMAGES } from '../images/index.ts';
 import { adoptCluster, type Adopted, loadTestImages } from './adopt.ts';
 import { withAdvice } from './advice.ts';
@@ -308,7 +308,8 @@ async function buildOn(
   } catch (thrown) {
     // A full disk must not hide the error.
     await saveDownloads(options.runId, options.logFolder).catch(() => undefined);
-    if (!options.signal.aborted) await provisioning.requireGateway();
+    const ofGateway = options.signal.aborted ? undefined : await provisioning.requireGateway().catch(asError);
+    if (ofGateway instanceof GatewayEndedError) throw ofGateway;
     const cause = thrown instanceof StepError ? thrown.cause : thrown;
     if (!(cause instanceof UsageError)) throw thrown;
     throw withAdvice(cause, context.topology, provisioning.downloadProblems());

@@ -51,6 +51,9 @@ test('a mirror list opens only the folders of its mirrors, also if it is compres
   const script = `${status} https://near.example.test/rocky/x86_64/os/file; ${status} https://mirrors.rockylinux.org/mirrorlist
 for path in rocky/x86_64/os/file other rocky/../other; do ${status} https://near.example.test/$path; done`;
   expect(await run(script)).toBe('403 200 200 403 403 ');
+  // A host keeps its mirror list, also on a saved disk.
+  await lab.restart();
+  expect(await run(`${status} https://near.example.test/rocky/x86_64/os/file`)).toBe('200 ');
 });
 
 test('apt asks the mirror to which a redirector has sent it for the rest of the repository', async () => {

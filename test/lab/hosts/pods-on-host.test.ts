@@ -53,6 +53,12 @@ iptables -A INPUT -p tcp --dport 9 -j DROP`;
   ]);
 });
 
+test("the machine's limits of the network have private copies that sysctl would write", async () => {
+  const script =
+    'cd /proc/sys/net; stat -fc %T netfilter/nf_conntrack_max; find core netfilter/nf_conntrack_max -type f ! -perm -200';
+  expect((await host.run(['sh', '-ec', script])).stdout).toBe('tmpfs\n');
+});
+
 test('other files in /run and /tmp are left alone, also a pipe', async () => {
   const script = `cd /tmp; echo '{ "cwd": ' > config.json; mkfifo pipe; cat config.json > pipe & cat pipe; systemctl show --property NRestarts pod-shield`;
   expect((await host.run(['sh', '-ec', script])).stdout).toBe('{ "cwd": \nNRestarts=0\n');

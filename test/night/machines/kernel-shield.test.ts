@@ -75,6 +75,7 @@ describe('a host on an emulated machine', () => {
     'mkdir -p /usr/local/lib/sysctl.d; echo vm.max_map_count=77777 > /root/linked; ln -s /root/linked /usr/local/lib/sysctl.d/own.conf; /lib/systemd/systemd-sysctl',
     'echo "w /sys/kernel/mm/transparent_hugepage/enabled - - - - never" | systemd-tmpfiles --create -',
     '! echo 4 > /sys/block/vda/queue/read_ahead_kb',
+    'test -z "$(sysctl -qw net.netfilter.nf_conntrack_max=8888 net.netfilter.nf_conntrack_buckets=8192 2>&1)"',
     'modprobe dummy',
     'date --set 2001-01-01',
     'echo b > /proc/sysrq-trigger',

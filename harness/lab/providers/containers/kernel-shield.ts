@@ -19,17 +19,19 @@ export function withSystemCallFilter(options: readonly string[] = []): string[] 
 }
 
 /**
- * Replaces the kernel's settings with private copies, except those of the network, which each host has for itself. Older kernels let any
- * host change the size of the conntrack table. The image's entry point makes the rest of /sys read-only.
+ * Replaces the kernel's settings with private copies, except those of the network, which each host has for itself. Some limits of the
+ * network belong to the machine, and a host may only read them, or on older kernels change them for all; they get copies too. The image's
+ * entry point makes the rest of /sys read-only.
  */
 export const PRIVATE_KERNEL_SETTINGS_SCRIPT = `copies=/run/kernel-settings
-for path in /proc/sys/* /proc/sys/net/netfilter/nf_conntrack_max /sys/kernel/mm/transparent_hugepage \\
-  /sys/module/nf_conntrack/parameters/hashsize; do
+limits="$(find /proc/sys/net/core -type f ! -perm -200) $(echo /proc/sys/net/netfilter/nf_conntrack_*max) /proc/sys/net/netfilter/nf_conntrack_buckets"
+for path in /proc/sys/* $limits /sys/kernel/mm/transparent_hugepage /sys/module/nf_conntrack/parameters/hashsize; do
   [ -e $path ] && [ $path != /proc/sys/net ] || continue
   mkdir -p $copies\${path%/*}
   # Settings that can only be written, such as drop_caches, become empty files.
   cp -rx $path $copies$path 2> /dev/null || true
   find $path -xdev -type f ! -perm -400 -printf "$copies%p\\n" | xargs -r touch
+  [ -d $path ] || chmod u+w $copies$path
   if [ $path = /proc/sys/kernel ]; then
     for live in random hostname domainname; do mount --bind -o ro $path/$live $copies$path/$live; done
   fi
