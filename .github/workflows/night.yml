@@ -56,7 +56,7 @@ jobs:
         uses: actions/upload-artifact@v4
         with: { name: 'first-run-${{ matrix.name }}', path: reports }
 
-  # The tests download from a stand-in. This installer uses the public sites, through the gateway.
+  # The tests download from a stand-in. These installers use the public sites, through the gateway.
   public-sites:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
@@ -68,6 +68,40 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with: { name: public-sites, path: reports }
+
+  # kubeadm, Calico and kube-vip on each system that holdfast init can propose.
+  systems:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        os:
+          - debian:11
+          - debian:12
+          - debian:13
+          - ubuntu:20.04
+          - ubuntu:22.04
+          - ubuntu:24.04
+          - ubuntu:26.04
+          - rockylinux:8
+          - rockylinux:9
+          - almalinux:8
+          - almalinux:9
+          - almalinux:10
+          - quay.io/centos/centos:stream9
+          - quay.io/centos/centos:stream10
+    env: { LAB: test/night/installers/calico/lab.yaml }
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
+      - run: |
+          sed -i 's|^os: .*|os: ${{ matrix.os }}|' "$LAB"
+          npm start -- --topology "$LAB" --fresh --retries 0
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with: { name: 'system-${{ strategy.job-index }}', path: reports }
 
   # The maker's box of a successor of CentOS, which the other jobs only have stand-ins for.
   rocky:
@@ -110,6 +144,8 @@ jobs:
     env:
       KUBE_VIP_IMAGE: ghcr.io/kube-vip/kube-vip:v1.2.3
       K0S_VERSION: v1.34.3+k0s.0
+      CALICO_VERSION: v3.31.7
+      CILIUM_VERSION: v1.20.6
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -129,6 +165,19 @@ jobs:
           echo "HOLDFAST_TEST_KUBE_VIP=$PWD/kube-vip" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_K0S=$PWD/k0s" >> "$GITHUB_ENV"
           echo "HOLDFAST_TEST_HELM=$(command -v helm)" >> "$GITHUB_ENV"
+      - name: Get the official releases of Calico and Cilium
+        if: inputs.all
+        working-directory: ${{ runner.temp }}
+        run: |
+          save() { docker pull --quiet "$1" && docker save --output "$2" "$1" && docker rmi "$1"; }
+          mkdir -p calico/images calico/manifests cilium
+          for name in node cni kube-controllers; do save "quay.io/calico/$name:$CALICO_VERSION" "calico/images/calico-$name.tar"; done
+          curl -fsSL -o calico/manifests/calico-vxlan.yaml "https://raw.githubusercontent.com/projectcalico/calico/$CALICO_VERSION/manifests/calico-vxlan.yaml"
+          for name in cilium operator-generic; do save "quay.io/cilium/$name:$CILIUM_VERSION" "cilium/$name.tar"; done
+          helm template cilium cilium --repo https://helm.cilium.io --version "${CILIUM_VERSION#v}" --namespace kube-system \
+            --values "$GITHUB_WORKSPACE/test/night/installers/cilium/values.yaml" > cilium/cilium.yaml
+          echo "HOLDFAST_TEST_CALICO=$PWD/calico" >> "$GITHUB_ENV"
+          echo "HOLDFAST_TEST_CILIUM=$PWD/cilium" >> "$GITHUB_ENV"
       # The part vagrant builds its box on Debian, and the runner has Ubuntu. Any other part that cannot run fails the job.
       - run: >-
           sudo --preserve-env env "PATH=$PATH" npm run test:night -- ${{ inputs.all && '--all' || '' }}

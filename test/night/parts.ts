@@ -70,6 +70,12 @@ const onCluster = (name: string, minutes: number, ...files: readonly string[]): 
   argv: vitest('clusters', ...files.map((file) => `test/night/clusters/${file}.test.ts`)),
 });
 
+/** Each builds a lab with a real pod network, and boots it again from its saved disks. */
+export const POD_NETWORK_PARTS: readonly NightPart[] = [
+  { ...oneTest('installers', 'calico', 20), whyNot: () => whyNotWith('calico') ?? whyNotWith('kube-vip') },
+  { ...oneTest('installers', 'cilium', 10), whyNot: () => whyNotWith('cilium') },
+];
+
 /** @param path the beginning of the paths of test files, below test/night */
 const nightTests = (path: string): readonly string[] => vitest('night', `test/night/${path}`);
 const isolated = (path: string): readonly string[] => program('test/night/isolated.ts', `test/night/${path}`);
@@ -99,7 +105,7 @@ const OTHERS: readonly NightPart[] = [
   onCluster('vitest-example', 8, 'vitest-example'),
   onCluster('lab-facts', 8, 'lab-facts'),
   onCluster('user-files', 4, 'user-files'),
-  oneTest('installers', 'commands', 12),
+  oneTest('installers', 'commands', 15),
   oneTest('installers', 'kubeadm', 16),
   { ...oneTest('installers', 'k0s', 8), whyNot: () => whyNotWith('k0s') },
   onCluster('copy', 12, 'copy'),
@@ -153,6 +159,7 @@ export function partsWith(seed: number): readonly NightPart[] {
     undo('ssh', 4, '--over=ssh', '--only=isolate-host', '--column=SIGKILL,network lost'),
     ...CATALOGUE_SAMPLES,
     ...OTHERS,
+    ...POD_NETWORK_PARTS,
   ];
   return [...parts.filter(({ sharesLab }) => sharesLab), ...parts.filter(({ sharesLab }) => !sharesLab)];
 }

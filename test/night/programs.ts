@@ -4,6 +4,8 @@ import { resolve } from 'node:path';
 const VARIABLES = {
   'kube-vip': 'HOLDFAST_TEST_KUBE_VIP',
   k0s: 'HOLDFAST_TEST_K0S',
+  calico: 'HOLDFAST_TEST_CALICO',
+  cilium: 'HOLDFAST_TEST_CILIUM',
   helm: 'HOLDFAST_TEST_HELM',
 } as const;
 type RealProgram = keyof typeof VARIABLES;

@@ -1,10 +1,17 @@
 // Real installers on blank hosts, and small wrong ones that must fail with their cause. All downloads come from the stand-in for the
 // internet, or from this machine's package sources.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { randomUUID } from 'node:crypto';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import Docker from 'dockerode';
 import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { stringify } from 'yaml';
+import { runLocal } from '../../../harness/hosts/local.ts';
 import { stateDirectory } from '../../../harness/hosts/state-directory.ts';
+import { ensureImagesByName } from '../../../harness/lab/images/ensure-images.ts';
+import { DEFAULT_PROFILE } from '../../../harness/lab/images/profiles/index.ts';
+import { imageLogFolder } from '../../../harness/run/labs/prepare-images.ts';
+import { silentProgress } from '../../../harness/util/progress.ts';
 import { remains } from '../../support/clusters/machine-remains.ts';
 import { type Ended, startHoldfast } from '../../support/holdfast-command.ts';
 import { keptFolder } from '../../support/kept-folder.ts';
@@ -37,8 +44,8 @@ afterEach(async () => {
 });
 afterAll(() => internet.close());
 
-async function run(folder: string, topology: string, scenario = 'power-off-vip-holder') {
-  const words = ['run', scenario, '--fresh', '--topology', topology, '--retries', '0', '--reports', folder];
+async function run(folder: string, topology: string, scenario = 'power-off-vip-holder', flags = ['--fresh']) {
+  const words = ['run', scenario, ...flags, '--topology', topology, '--retries', '0', '--reports', folder];
   const ended: Ended = await startHoldfast(stateDirectory(), ...words).ended;
   writeFileSync(join(folder, 'screen.txt'), ended.stdout + ended.stderr);
   const report = /^report: (.*)\/report\.html$/m.exec(ended.stdout)?.[1] ?? '';
@@ -60,7 +67,82 @@ test('kubeadm from packages survives a power cut', async () => {
   expect(exitCode, stdout).toBe(0);
   expect(screen).not.toContain('holdfast supplied');
   expect(read('downloads.jsonl')).toMatch(/kubelet_1\.34\.3.*"downloaded".*"sha256":"\w{64}"/);
-  expect(internet.requests.filter(({ url }) => /prod-cdn.*\/kubelet_/.test(url))).toHaveLength(1);
+  // The other hosts share that download, or ask whether the file is still the same.
+  const whole = internet.requests.filter(({ headers }) => headers['if-none-match'] === undefined);
+  expect(whole.filter(({ url }) => /prod-cdn.*\/kubelet_/.test(url))).toHaveLength(1);
+});
+
+/** Runs on a new lab, and then on its saved disks. A file makes the inputs new. */
+async function expectPassTwice(name: 'calico' | 'cilium', scenario: string): Promise<string> {
+  const folder = keptFolder(`installers/${name}`);
+  cpSync(dirname(labOf(name)), join(folder, 'repository'), { recursive: true });
+  writeFileSync(join(folder, 'repository/unique'), randomUUID());
+  let screen = '';
+  for (const isSaved of [false, true]) {
+    const ended = await run(folder, join(folder, 'repository/lab.yaml'), scenario, []);
+    screen = ended.screen;
+    expect(ended.exitCode, ended.stdout).toBe(0);
+    expect(screen.includes('the lab booted from its disks')).toBe(isSaved);
+    expect(screen).not.toMatch(/never ready|a download/);
+    expect(ended.stderr).not.toContain('kernel settings of this machine changed');
+  }
+  return screen;
+}
+
+test(
+  'calico with kube-vip passes the short job, built anew and from saved disks',
+  { timeout: 3_600_000 },
+  async () => {
+    expect(await expectPassTwice('calico', 'short')).toMatch(/Not tested: .*CAP_SYS_TIME for kube-vip/);
+  },
+);
+
+test('cilium starts, and passes built anew and from saved disks', { timeout: 3_600_000 }, async () => {
+  expect(await expectPassTwice('cilium', 'kill-apiserver')).not.toContain('holdfast supplied');
+});
+
+test('commands find what Ubuntu and the RHEL family have, and pip installs another Ansible', async () => {
+  const options = {
+    docker: new Docker(),
+    profile: DEFAULT_PROFILE,
+    logDir: imageLogFolder(),
+    progress: silentProgress,
+  };
+  const [debian] = await ensureImagesByName(options, ['debian']);
+  const os = 'holdfast/other-systems:test';
+  const flags = ['--network', 'host', '--build-arg', `DEBIAN_IMAGE=${debian}`, '--tag', os];
+  await runLocal(['docker', 'build', ...flags, '-'], {
+    stdin: readFileSync(join(import.meta.dirname, 'other-systems.Dockerfile')),
+    env: { DOCKER_BUILDKIT: '0' },
+    timeoutMs: 600_000,
+  });
+  const check = 'ssh deploy@worker bash /vagrant/check.sh';
+  const provision = [
+    // These are pins of kubespray v2.32.0, and Debian has other versions of both.
+    'pip install --quiet --no-compile ansible-core==2.19.3 cryptography==50.0.1 && ansible --version',
+    check,
+    'ansible worker --inventory worker, --user deploy --become --module-name reboot',
+    check,
+  ];
+  const files = { 'check.sh': readFileSync(join(import.meta.dirname, 'other-systems.sh'), 'utf8') };
+  const { exitCode, screen, read } = await build('other-systems', { os, provision }, files);
+  expect([exitCode, screen]).toEqual([3, expect.stringContaining('your commands left no cluster')]);
+  expect(read('provision.log')).toMatch(/ansible \[core 2\.19\.3\][^]*python version = 3\.13/);
+});
+
+test('commands are not blamed if the gateway ends', async () => {
+  // The stand-in runs on this machine, from where it can end the part of the gateway in the lab.
+  internet.handlers.set('get.helm.sh/fatal', (_, response) => {
+    const script = 'docker exec "$(docker ps --quiet --filter name=holdfast-gateway)" pkill -KILL -x node';
+    void runLocal(['sh', '-c', script]).then(() => response.end());
+  });
+  const { exitCode, screen } = await build('gateway-ends', {
+    os: 'debian:12',
+    provision: ['curl -fsS https://get.helm.sh/fatal'],
+  });
+  expect(screen).toContain("holdfast's gateway has ended");
+  expect(screen).not.toContain('provision[0]');
+  expect(exitCode).toBe(4);
 });
 
 // Without externalAddress, the workers of k0s use the controller that made their token.
@@ -124,10 +206,16 @@ test('commands that install no pod network fail with the reason of the nodes', a
 
 test('commands get a pod network and a DNS if supply names them, and the report says so', async () => {
   const keys = {
-    provision: [...kubeadm('--skip-phases addon/coredns'), 'curl -s https://get.tool.test/'],
+    provision: [
+      { hosts: 'all', run: 'modprobe -a ip_vs ip_vs_rr; echo ip_vs > /etc/modules-load.d/ipvs.conf' },
+      ...kubeadm('--skip-phases addon/coredns'),
+      'curl -s https://get.tool.test/',
+    ],
     supply: ['pod-network', 'dns'],
   };
   const { screen } = await build('supplied', keys, {}, 'kill-apiserver');
   expect(screen).toContain('Not tested: your pod network and DNS (holdfast supplied its own)');
   expect(screen).toContain('add this line to the topology: downloads: [get.tool.test]');
+  expect(screen).toContain('your installer loads the kernel module ip_vs_rr');
+  expect(screen).not.toContain('module ip_vs on');
 });

@@ -7,6 +7,7 @@ version=$1
 shift
 sites=/internet/sites work=$(mktemp -d) arch=$(dpkg --print-architecture)
 cd "$work"
+install-packages gnupg >&2
 for package; do bsdtar -xOf "$package" 'pkg-*' | bsdtar -xf - --no-same-owner bin; done
 
 programs=$sites/dl.k8s.io/release/$version/bin/linux/$arch

@@ -2,12 +2,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createHash, randomUUID, sign, X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { createReadStream, mkdtempDisposableSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, request as send, type ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { stringify } from 'yaml';
+import { runLocal } from '../../../harness/hosts/local.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
 import { ensureProgram } from '../debian-packages.ts';
 
@@ -27,6 +28,11 @@ export interface ImageToPush {
   readonly layer: string;
   readonly entrypoint?: readonly string[] | undefined;
   readonly user?: string | undefined;
+}
+
+interface Blob {
+  readonly digest: string;
+  readonly size: number;
 }
 
 /** The sites share their repositories. */
@@ -85,44 +91,60 @@ export class Registry {
 
   /** @param name such as "coredns/coredns:v1.12.1", without its site */
   async push(name: string, { layer, entrypoint, user }: ImageToPush): Promise<void> {
-    const [repository = '', tag = ''] = name.split(':');
-    const upload = async (open: () => Readable, size: number): Promise<{ digest: string; size: number }> => {
-      const hash = createHash('sha256');
-      await pipeline(open(), hash);
-      const digest = `sha256:${hash.digest('hex')}`;
-      const { location } = (await this.#call('POST', repository, `/v2/${repository}/blobs/uploads/`)).headers;
-      await this.#call('PUT', repository, `${location}&digest=${digest}`, open());
-      return { digest, size };
+    const [repository = ''] = name.split(':');
+    const files = await this.#uploadFile(repository, layer);
+    const config = {
+      os: 'linux',
+      architecture: process.arch === 'x64' ? 'amd64' : process.arch,
+      config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin'], Entrypoint: entrypoint, User: user },
+      rootfs: { type: 'layers', diff_ids: [files.digest] },
     };
-    const files = await upload(() => createReadStream(layer), statSync(layer).size);
-    const config = Buffer.from(
-      JSON.stringify({
-        os: 'linux',
-        architecture: process.arch === 'x64' ? 'amd64' : process.arch,
-        config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin'], Entrypoint: entrypoint, User: user },
-        rootfs: { type: 'layers', diff_ids: [files.digest] },
-      }),
-    );
+    await this.#putManifest(name, Buffer.from(JSON.stringify(config)), [files]);
+  }
+
+  /** @param archive the path of what `docker save` wrote for one image */
+  async pushArchive(name: string, archive: string): Promise<void> {
+    const [repository = ''] = name.split(':');
+    using folder = mkdtempDisposableSync(join(this.#folder, 'archive-'));
+    await runLocal(['tar', '-xf', archive, '-C', folder.path], { timeoutMs: 600_000 });
+    const read = (file: string): Buffer => readFileSync(join(folder.path, file));
+    const [image] = JSON.parse(read('manifest.json').toString()) as [{ Config: string; Layers: string[] }];
+    const layers: Blob[] = [];
+    for (const layer of image.Layers)
+      layers.push(await this.#uploadFile(repository, join(folder.path, layer)));
+    await this.#putManifest(name, read(image.Config), layers);
+  }
+
+  async close(): Promise<void> {
+    if (this.#process.kill()) await once(this.#process, 'exit');
+  }
+
+  #uploadFile(repository: string, path: string): Promise<Blob> {
+    return this.#upload(repository, () => createReadStream(path), statSync(path).size);
+  }
+
+  async #upload(repository: string, open: () => Readable, size: number): Promise<Blob> {
+    const hash = createHash('sha256');
+    await pipeline(open(), hash);
+    const digest = `sha256:${hash.digest('hex')}`;
+    const { location } = (await this.#call('POST', repository, `/v2/${repository}/blobs/uploads/`)).headers;
+    await this.#call('PUT', repository, `${location}&digest=${digest}`, open());
+    return { digest, size };
+  }
+
+  async #putManifest(name: string, config: Buffer, layers: readonly Blob[]): Promise<void> {
+    const [repository = '', tag = ''] = name.split(':');
     const manifest = {
       schemaVersion: 2,
       mediaType: `${MEDIA_TYPE}.manifest.v1+json`,
       config: {
         mediaType: `${MEDIA_TYPE}.config.v1+json`,
-        ...(await upload(() => Readable.from([config]), config.length)),
+        ...(await this.#upload(repository, () => Readable.from([config]), config.length)),
       },
-      layers: [{ mediaType: `${MEDIA_TYPE}.layer.v1.tar`, ...files }],
+      layers: layers.map((layer) => ({ mediaType: `${MEDIA_TYPE}.layer.v1.tar`, ...layer })),
     };
-    await this.#call(
-      'PUT',
-      repository,
-      `/v2/${repository}/manifests/${tag}`,
-      Readable.from([JSON.stringify(manifest)]),
-      manifest.mediaType,
-    );
-  }
-
-  async close(): Promise<void> {
-    if (this.#process.kill()) await once(this.#process, 'exit');
+    const body = Readable.from([JSON.stringify(manifest)]);
+    await this.#call('PUT', repository, `/v2/${repository}/manifests/${tag}`, body, manifest.mediaType);
   }
 
   get #socket(): string {

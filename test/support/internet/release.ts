@@ -10,6 +10,7 @@ import { ensurePackages, releaseStoreFolder } from '../../../harness/lab/images/
 import { ensureEngine } from '../../../harness/lab/providers/engine/engine.ts';
 import { imageLogFolder } from '../../../harness/run/labs/prepare-images.ts';
 import { silentProgress as progress } from '../../../harness/util/progress.ts';
+import { proxyEnvVariables } from '../../../harness/util/proxy.ts';
 import { Internet } from './internet.ts';
 
 const SCRIPT = join(import.meta.dirname, 'publish-release.sh');
@@ -33,7 +34,7 @@ export async function publishRelease(internet: Internet, version: string): Promi
   const docker = await ensureEngine({ progress });
   const [image = ''] = await ensureImagesByName(
     { docker, progress, profile: DEFAULT_PROFILE, logDir: imageLogFolder() },
-    ['host-server'],
+    ['host'],
   );
   const { packages = {} } = condaForgeSource(version) ?? {};
   const stored = await ensurePackages({
@@ -53,7 +54,9 @@ export async function publishRelease(internet: Internet, version: string): Promi
     'run',
     '--rm',
     '--network',
-    'none',
+    // The script installs gpg from this machine's package sources.
+    'host',
+    ...Object.entries(proxyEnvVariables()).flatMap((variable) => ['--env', variable.join('=')]),
     ...mounts,
     '--entrypoint',
     '/publish',

@@ -4,12 +4,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { PROPOSED_SYSTEMS } from '../../../../harness/advise/proposal/installer.ts';
 import { builtInScenarioNames } from '../../../../harness/scenario/files.ts';
 import { CAUSES } from '../../../../harness/judge/verdict/causes/index.ts';
 import { DESIGNS } from '../../../night/drawn/designs.ts';
 import { ROOT } from '../../../support/manual.ts';
 import { GROUPS } from '../../../night/scenarios/groups.ts';
-import { NIGHT, partsWith } from '../../../night/parts.ts';
+import { NIGHT, partsWith, POD_NETWORK_PARTS } from '../../../night/parts.ts';
 import { chosen } from '../../../runner/stages.ts';
 
 const PARTS = partsWith(1);
@@ -30,12 +31,13 @@ test('every test file of the night is in a part, and each path of a part exists'
   expect(tests.filter((file) => !folders.some((path) => file.startsWith(path)))).toEqual([]);
 });
 
-test('the night is planned for at most 90 minutes, and the other parts for six hours', () => {
-  const [night = NaN, all = NaN] = [chosen(PARTS, NIGHT), PARTS].map((parts) =>
-    parts.reduce((sum, { minutes }) => sum + minutes, 0),
+test('the night is planned for at most 90 minutes, the pod networks for 30, and the other parts for six hours', () => {
+  const [night = NaN, networks = NaN, all = NaN] = [chosen(PARTS, NIGHT), POD_NETWORK_PARTS, PARTS].map(
+    (parts) => parts.reduce((sum, { minutes }) => sum + minutes, 0),
   );
   expect(night).toBeLessThanOrEqual(90);
-  expect(all - night).toBeLessThanOrEqual(6 * 60);
+  expect(networks).toBeLessThanOrEqual(30);
+  expect(all - night - networks).toBeLessThanOrEqual(6 * 60);
 });
 
 test('the accepted weaknesses name causes and scenarios that exist', () => {
@@ -63,6 +65,11 @@ test('pull requests and the night run the tests of every change', () => {
   expect(Object.keys(tests?.on ?? {})).toEqual(['pull_request', 'workflow_call']);
   expect(JSON.stringify(tests?.jobs)).toMatch(/npm run test:fast.*\.ci\/run/);
   expect(night?.jobs['test']).toEqual({ uses: './.github/workflows/test.yml' });
+});
+
+test('the scheduled workflow builds an installer on each system that init can propose', () => {
+  const { jobs } = parse(readFileSync(join(ROOT, '.github/workflows/night.yml'), 'utf8')) as Workflow;
+  expect(jobs['systems']).toMatchObject({ strategy: { matrix: { os: PROPOSED_SYSTEMS } } });
 });
 
 test('the night is scheduled with all its shards, and a release needs every part', () => {
