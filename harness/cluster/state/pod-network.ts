@@ -2,9 +2,10 @@
 import type { V1DaemonSet, V1Pod } from '@kubernetes/client-node';
 import { ignoreHttpStatus, listObjectsAtPath } from '../../kube/calls.ts';
 import type { KubeApi } from '../../kube/client.ts';
+import type { HostStates } from './host-state.ts';
 import { containerIds, hasReadyCondition } from './readiness.ts';
 
-export interface NetworkPod {
+interface NetworkPod {
   readonly name: string;
   /** Undefined for a pod that its DaemonSet has yet to create or place. */
   readonly host: string | undefined;
@@ -31,9 +32,23 @@ async function podsOf(api: KubeApi, { metadata, spec, status }: V1DaemonSet): Pr
   return pods.length < (status?.desiredNumberScheduled ?? 0) ? [...pods, missing] : pods;
 }
 
-export async function readNetworkPods(api: KubeApi): Promise<readonly NetworkPod[]> {
+async function readNetworkPods(api: KubeApi): Promise<readonly NetworkPod[]> {
   const all = await listObjectsAtPath<V1DaemonSet>(api, '/apis/apps/v1/daemonsets').catch(
     ignoreHttpStatus(404),
   );
   return (await Promise.all((all ?? []).filter(installsPodNetwork).map((one) => podsOf(api, one)))).flat();
+}
+
+/** After a reboot, the API still calls a pod ready whose containers have ended, so the hosts are asked too. */
+export async function findUnreadyNetworkPods(
+  api: KubeApi,
+  readHosts: () => Promise<HostStates>,
+): Promise<readonly string[]> {
+  const pods = await readNetworkPods(api);
+  const hosts = pods.length > 0 && pods.every(({ isReady }) => isReady) ? await readHosts() : undefined;
+  const unready = pods.filter(({ host = '', isReady, containers }) => {
+    const running = hosts?.get(host)?.containers ?? containers;
+    return !isReady || containers.some((id) => !running.includes(id));
+  });
+  return unready.map(({ name }) => name);
 }

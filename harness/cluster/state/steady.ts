@@ -23,7 +23,7 @@ import type { Cluster } from '../cluster.ts';
 import { findUnreadyParts } from './application.ts';
 import { type EtcdPeerLinkState, hasTwoFollowers } from './etcd-links.ts';
 import { type HostStatePart, type HostStates, readHostStates } from './host-state.ts';
-import { readNetworkPods } from './pod-network.ts';
+import { findUnreadyNetworkPods } from './pod-network.ts';
 import { candidatesWithout, findPreferredVipHolder, type VipProgram } from './vip-candidates.ts';
 import { readVipArpState, staleArpEntriesIn } from './vip-neighbours.ts';
 
@@ -105,21 +105,10 @@ const STEADY_STATE_CONDITIONS: Readonly<Record<string, SteadyStateCondition>> = 
       );
     },
   },
-  // After a reboot, the API still calls a pod ready whose containers have ended.
   'no pod of the pod network missing': {
     appliesTo: (topology) => !hasOwnDesign(topology),
-    check: async (cluster, inspected) => {
-      const pods = await readNetworkPods(cluster);
-      const hosts = pods.length > 0 && pods.every(({ isReady }) => isReady) ? await inspected() : undefined;
-      const unready = pods.filter(({ host = '', isReady, containers }) => {
-        const running = hosts?.get(host)?.containers ?? containers;
-        return !isReady || containers.some((id) => !running.includes(id));
-      });
-      return problemListing(
-        'not ready:',
-        unready.map(({ name }) => name),
-      );
-    },
+    check: async (cluster, inspected) =>
+      problemListing('not ready:', await findUnreadyNetworkPods(cluster, inspected)),
   },
   'all logapi replicas available': {
     asksApi: true,
