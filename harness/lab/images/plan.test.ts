@@ -80,14 +80,20 @@ test('official images replace the stand-in for pause and the package of CoreDNS'
   ]);
 });
 
-test('Debian packages are installed once, and more only for profile v1.4.5 and virtual machines', async () => {
+test('Debian packages are installed once, and more only for profile v1.4.5, control machines and virtual machines', async () => {
   const plan = await planImages(imageSpecs(DEFAULT_PROFILE));
   const installing = [...plan].filter(([, { files }]) =>
     files.some(
       ({ path, content }) => path === 'Dockerfile' && /^RUN .*install-packages /m.test(String(content)),
     ),
   );
-  expect(installing.map(([name]) => name)).toEqual(['base', 'rpm-host', 'machine']);
+  expect(installing.map(([name]) => name)).toEqual([
+    'base',
+    'rpm-host',
+    'server-control',
+    'machine-image-control',
+    'machine',
+  ]);
 });
 
 test('every image of the catalogue is needed for a host, a virtual machine, a balancer, the observer or init', async () => {
@@ -109,6 +115,7 @@ test('every image of the catalogue is needed for a host, a virtual machine, a ba
   visit('portable-observer');
   visit('haproxy');
   visit('machine-image-control');
+  visit('server');
   visit('server-control');
   visit('reader');
   expect([...needed].sort()).toEqual(specs.map(({ name }) => name).sort());

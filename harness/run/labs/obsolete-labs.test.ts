@@ -78,6 +78,6 @@ test.each<[string, 'removed' | 'kept' | 'refused', Case]>([
       expect.stringMatching(/: holdfast down --cluster old && holdfast up$/),
     );
   else await made;
-  expect(destroy.mock.calls).toEqual(outcome === 'removed' ? [['old']] : []);
+  expect(destroy.mock.calls).toEqual(outcome === 'removed' ? [['old', note]] : []);
   expect(note).toHaveBeenCalledTimes(outcome === 'removed' ? 1 : 0);
 });
