@@ -25,8 +25,8 @@ ip rule; cat /sys/class/net/e[nt]*/mtu
 cd /proc/sys/net && grep . ipv4/ip_forward ipv4/ip_nonlocal_bind ipv4/ip_local_* ipv4/conf/all/* bridge/*`;
 
 /**
- * Prints what the state of a host lacks: its files and its running settings. Files count by their
- * time of change, because a program may still run with an edit that was reverted. Those that each boot writes, or each start of a pod network, count by content or size.
+ * Prints what the state of a host lacks: its files and its running settings. Files count by their time of change, because a program may
+ * still run with an edit that was reverted. Those that each boot writes, or each start of a pod network, count by content or size.
  * Some of the files need not exist, so only the first line, which tries the programs, can fail.
  */
 const CONFIGURATION_SCRIPT = `find /etc -maxdepth 0 -printf '' && sha256sum /dev/null && iptables-save > /dev/null && pgrep -V || exit

@@ -89,9 +89,10 @@ export class Relay {
       // A client may stop reading, which is no failure of the download.
       if (signal.aborted && !(thrown instanceof Refusal)) return;
       this.#recordFailure(asked, asError(thrown));
-      if (response.headersSent) return void response.destroy(asError(thrown));
       request.resume();
-      await this.#sendFailure(response, asError(thrown), signal).catch(() => undefined);
+      // Without its trailer, an answer counts as cut off.
+      if (response.headersSent) response.end();
+      else await this.#sendFailure(response, asError(thrown), signal).catch(() => undefined);
     }
   }
 

@@ -56,18 +56,28 @@ const LIST_MODULES_SCRIPT = `[ -d /lib/modules ] || { mkdir -p "/lib/modules/$(u
     [ ! -d "$folder" ] || cp /opt/holdfast/proc-modules.pth "$folder"
   done`;
 
+/**
+ * A new server has a current index, and the mirrors drop the packages of an old one. The first new host of each system gets the index for
+ * all. Without a mirror, the old index stays.
+ */
+const REFRESH_INDEX_SCRIPT = `if $is_new && [ -d ${SHARED_FOLDER} ] && [ -n "$(find /var/lib/apt/lists -maxdepth 0 -mmin +1440 2> /dev/null)" ]; then (
+  . /etc/os-release
+  shared=${APT_LISTS_FOLDER}-$ID-$VERSION_ID
+  flock 9
+  if mkdir "$shared" 2> /dev/null && apt-get -qq update -o Acquire::Retries=0 --error-on=any; then cp -a /var/lib/apt/lists/. "$shared"; fi
+  cp -au "$shared/." /var/lib/apt/lists
+) 9> ${APT_LISTS_FOLDER}.lock; fi`;
+
 const OPEN_SCRIPT = `mkdir -p /etc/holdfast && touch ${PROVISIONING_MARKER}
+is_new=$([ -e ${AUTHORITIES_PATH} ] && echo false || echo true)
 ${USE_GATEWAY_SCRIPT}
 ${LIST_MODULES_SCRIPT}
 [ ! -d ${HOME_FOLDER} ] || cp -R --preserve=mode ${HOME_FOLDER}/. /root/
-[ ! -d ${APT_LISTS_FOLDER} ] || cp -au ${APT_LISTS_FOLDER}/. /var/lib/apt/lists
+${REFRESH_INDEX_SCRIPT}
 # Vagrant gives each machine this address before its own, and scripts skip it.
 if [ -e ${REPOSITORY_FOLDER}/Vagrantfile ] && [ -e /sys/class/net/vagrant ] && ! ip -4 address show dev eth0 | grep -q inet; then
   ip address replace 10.0.2.15/32 dev vagrant && ip link set dev vagrant up
 fi`;
-/** A new server has a current index, and the mirrors drop the packages of an old one. Without a mirror, the old index stays. */
-const REFRESH_INDEX_SCRIPT = `[ -n "$(find /var/lib/apt/lists -maxdepth 0 -mmin +1440 2> /dev/null)" ] || exit 0
-! apt-get -qq update -o Acquire::Retries=0 --error-on=any || cp -a /var/lib/apt/lists ${APT_LISTS_FOLDER}`;
 const CLOSE_SCRIPT = `mv ${PROVISIONING_MARKER} /etc/holdfast/is-provisioned
 ip link delete vagrant 2> /dev/null
 umount /proc/sys/kernel/random/boot_id 2> /dev/null || true`;
@@ -101,22 +111,13 @@ function packFiles(files: readonly RepositoryFile[]): Readable {
   return Readable.from(archive as AsyncIterable<Buffer>, { objectMode: false });
 }
 
-/** Leads the names and downloads of a host to the gateway. Idempotent. */
+/** Leads the names and downloads of a host, or of the control machine, to the gateway. Idempotent. */
 export async function openHost(
   host: Host,
   { address, authority }: Gateway,
   signal: AbortSignal,
 ): Promise<void> {
-  await host.run(['sh', '-euc', OPEN_SCRIPT, 'sh', address, authority], { signal });
-}
-
-export async function openControlMachine(
-  control: Host,
-  gateway: Gateway,
-  signal: AbortSignal,
-): Promise<void> {
-  await openHost(control, gateway, signal);
-  await control.run(['sh', '-c', REFRESH_INDEX_SCRIPT], { signal, timeoutMs: 300_000 });
+  await host.run(['sh', '-euc', OPEN_SCRIPT, 'sh', address, authority], { signal, timeoutMs: 300_000 });
 }
 
 export async function closeHostsToCommands(context: LabStepContext): Promise<void> {

@@ -42,7 +42,7 @@ import { discoverLayout, type Layout } from './discover.ts';
 import { digestsOfPassed, recordPassed } from './inputs.ts';
 import { outputLogPath } from './output-log.ts';
 import { type ImageArchives, stageImages } from './own-images.ts';
-import { closeHostsToCommands, copyFiles, openControlMachine, openHost } from './prepare.ts';
+import { closeHostsToCommands, copyFiles, openHost } from './prepare.ts';
 import { readBack } from './read-back.ts';
 import { unreadyError } from './readiness.ts';
 import { BootError, restoreLab, type SavedLabOptions, saveLab } from './saved-lab.ts';
@@ -144,7 +144,7 @@ class Provisioning {
       ensureGateway(lab.descriptor, provider, signal),
     ]);
     this.#hasGateway = true;
-    await openControlMachine(machine.host, gateway, signal);
+    await openHost(machine.host, gateway, signal);
     const whole = { ...context, topology: { ...topology, hosts: hostsOfLab(topology) } };
     await runOnEachHost(context, whole.topology.hosts, async (host, plan) => {
       await openHost(host, gateway, signal);
@@ -167,8 +167,9 @@ class Provisioning {
           await runCommand(command, host, lab.hosts, options);
         // A command may have rebooted a host. Units that have failed are for the later checks to judge.
         const limit = { timeoutMs: 120_000, signal, accepts: 'degraded' } as const;
+        await Promise.all(lab.hosts.map((host) => waitForSystemd(host, limit)));
         // A command may have hidden that its download failed.
-        await Promise.all([...lab.hosts.map((host) => waitForSystemd(host, limit)), this.requireGateway()]);
+        await this.requireGateway();
       });
     }
   }

@@ -9,7 +9,7 @@ import { ensureGateway, type Gateway, requireGateway } from '../gateway/start.ts
 import { type CommandEnd, type CommandOptions, streamCommand } from './commands.ts';
 import { EQUIP_HOST_SCRIPT, PACK_TOOLS_SCRIPT } from './equipment.ts';
 import { importMissingImages } from './own-images.ts';
-import { copyFiles, openControlMachine, openHost } from './prepare.ts';
+import { copyFiles, openHost } from './prepare.ts';
 
 export interface WorkshopOptions {
   readonly lab: Testbed;
@@ -46,7 +46,7 @@ export class Workshop {
       copyFiles(control, files, signal),
       topology.provision ? undefined : control.run(['sh', '-euc', PACK_TOOLS_SCRIPT], { signal }),
     ]);
-    await openControlMachine(control, gateway, signal);
+    await openHost(control, gateway, signal);
     const workshop = new Workshop(options, machine, gateway);
     await workshop.#openHosts();
     return workshop;

@@ -97,16 +97,21 @@ function forward(request: IncomingMessage, response: ServerResponse): void {
     stream.pipe(response, { end: false });
   });
   stream.on('trailers', () => (isWhole = true));
-  // A stream that was cut off also ends, and the client must not take its content for complete.
-  stream
-    .on('end', () => isWhole && response.end())
-    .on('close', () => response.writableEnded || response.destroy());
+  // The client gets all that has arrived, but must not take content that was cut off for complete.
+  const cutOff = (): unknown =>
+    response.headersSent ? response.write(Buffer.alloc(0), () => response.destroy()) : response.destroy();
+  stream.on('end', () => (isWhole ? response.end() : cutOff()));
+  stream.on('close', () => stream.readableEnded || response.destroy());
   // What is left of a refused upload must not block the connection.
   stream.on('unpipe', () => request.resume());
-  response.on('close', () => {
+  const cancel = (): void => {
+    socket.off('close', cancel);
     stream.close(constants.NGHTTP2_CANCEL);
     stream.resume();
-  });
+  };
+  // apt sends many requests ahead, and an answer that waits for its turn does not notice that the client has left.
+  socket.setMaxListeners(0).on('close', cancel);
+  response.on('close', cancel);
 }
 
 function refuseTunnel({ url }: IncomingMessage, socket: Duplex): void {
