@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs the cluster over SSH: three control-plane nodes behind kube-vip, and two workers.
+# Installs the cluster over SSH: three control-plane nodes behind kube-vip, and a worker.
 set -euo pipefail
 on() { ssh "admin@$1" sudo bash /vagrant/host.sh "${@:2}"; }
 each() {
@@ -8,8 +8,8 @@ each() {
   for job in "${jobs[@]}"; do wait "$job"; done
 }
 
-each 'cp-1 cp-2 cp-3 worker-1 worker-2' prepare
+each 'cp-1 cp-2 cp-3 worker-1' prepare
 on cp-1 first_node
 for host in cp-2 cp-3; do on $host further_node; done
-each 'worker-1 worker-2' worker
+on worker-1 worker
 on cp-1 pod_network
