@@ -73,7 +73,7 @@ test('kubeadm from packages survives a power cut', async () => {
 });
 
 /** Runs on a new lab, and then on its saved disks. A file makes the inputs new. */
-async function expectPassTwice(name: 'calico' | 'cilium', scenario: string): Promise<string> {
+async function runTwice(name: 'calico' | 'cilium', scenario: string, exitCode: number): Promise<string> {
   const folder = keptFolder(`installers/${name}`);
   cpSync(dirname(labOf(name)), join(folder, 'repository'), { recursive: true });
   writeFileSync(join(folder, 'repository/unique'), randomUUID());
@@ -81,9 +81,9 @@ async function expectPassTwice(name: 'calico' | 'cilium', scenario: string): Pro
   for (const isSaved of [false, true]) {
     const ended = await run(folder, join(folder, 'repository/lab.yaml'), scenario, []);
     screen = ended.screen;
-    expect(ended.exitCode, ended.stdout).toBe(0);
+    expect(ended.exitCode, ended.stdout).toBe(exitCode);
     expect(screen.includes('the lab booted from its disks')).toBe(isSaved);
-    expect(screen).not.toMatch(/never ready|a download/);
+    expect(screen).not.toMatch(/never ready|a download|Not restored|holdfast supplied/);
     expect(ended.stderr).not.toContain('kernel settings of this machine changed');
   }
   return screen;
@@ -93,12 +93,12 @@ test(
   'calico with kube-vip passes the short job, built anew and from saved disks',
   { timeout: 3_600_000 },
   async () => {
-    expect(await expectPassTwice('calico', 'short')).toMatch(/Not tested: .*CAP_SYS_TIME for kube-vip/);
+    expect(await runTwice('calico', 'short', 0)).toMatch(/Not tested: .*CAP_SYS_TIME for kube-vip/);
   },
 );
 
-test('cilium starts, and passes built anew and from saved disks', { timeout: 3_600_000 }, async () => {
-  expect(await expectPassTwice('cilium', 'kill-apiserver')).not.toContain('holdfast supplied');
+test('cilium on one control-plane node gets its verdict, built anew and from saved disks', { timeout: 3_600_000 }, async () => {
+  expect(await runTwice('cilium', 'kill-apiserver', 1)).toContain('There is only one control-plane node');
 });
 
 test('commands find what Ubuntu and the RHEL family have, and pip installs another Ansible', async () => {
