@@ -97,9 +97,13 @@ test(
   },
 );
 
-test('cilium on one control-plane node gets its verdict, built anew and from saved disks', { timeout: 3_600_000 }, async () => {
-  expect(await runTwice('cilium', 'kill-apiserver', 1)).toContain('There is only one control-plane node');
-});
+test(
+  'cilium on one control-plane node gets its verdict, built anew and from saved disks',
+  { timeout: 3_600_000 },
+  async () => {
+    expect(await runTwice('cilium', 'kill-apiserver', 1)).toContain('There is only one control-plane node');
+  },
+);
 
 test('commands find what Ubuntu and the RHEL family have, and pip installs another Ansible', async () => {
   const options = {
