@@ -39,6 +39,8 @@ export interface CacheSettings {
 
 const DEFAULT_MAX_GIB = 4;
 export const CHUNK_BYTES = 256 * 1024;
+/** Hashing makes little garbage, so larger buffers would pile up between two collections. */
+const HASHING_CHUNK_BYTES = 32 * 1024;
 /** Listing the cache for each piece of a download would take too long, so this share of the bound is made free at a time. */
 const SHARE_BETWEEN_TRIMS = 0.05;
 /** These are folders of cacache. The name of an unfinished file begins with the ID of its process. */
@@ -115,7 +117,7 @@ export class DownloadCache {
     const { path, integrity } = found;
     const isIntact = await this.#checks.getOrInsertComputed(`${path} ${Math.round(status.mtimeMs)}`, () =>
       ssri
-        .checkStream(createReadStream(path, { highWaterMark: CHUNK_BYTES }), integrity)
+        .checkStream(createReadStream(path, { highWaterMark: HASHING_CHUNK_BYTES }), integrity)
         .then(Boolean, () => false),
     );
     if (!isIntact) {
@@ -162,7 +164,11 @@ export class DownloadCache {
       await cacache.put(folder, key, '', options);
       return;
     }
-    const content = handle.createReadStream({ start: 0, autoClose: false, highWaterMark: CHUNK_BYTES });
+    const content = handle.createReadStream({
+      start: 0,
+      autoClose: false,
+      highWaterMark: HASHING_CHUNK_BYTES,
+    });
     const copy = cacache.put.stream(folder, key, options);
     await content
       .on('error', (error) => copy.destroy(error))
