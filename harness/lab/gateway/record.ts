@@ -63,11 +63,11 @@ export function describeMissedDownloads(
   listed: readonly string[] = [],
 ): readonly string[] {
   const received = new Set(records.flatMap(({ url, onMirror = url, sha256 }) => (sha256 ? onMirror : [])));
-  const missed = records.filter(({ url, onMirror, outcome }) =>
-    outcome === 'refused' && onMirror === undefined
-      ? true
-      : (outcome === 'refused' || outcome === 'failed') && !received.has(onMirror ?? url),
-  );
+  const missed = records.filter(({ url, onMirror, outcome }) => {
+    if (outcome !== 'refused' && outcome !== 'failed') return false;
+    const isFinal = outcome === 'refused' && onMirror === undefined;
+    return isFinal || !received.has(onMirror ?? url);
+  });
   const sites = [...new Set([...listed, ...missed.flatMap(({ site }) => site ?? [])])];
   const line = `downloads: [${sites.map((site) => (site.startsWith('*') ? `'${site}'` : site)).join(', ')}]`;
   return describeBySite(missed, (addresses, { outcome, reason, site }) => {

@@ -90,7 +90,7 @@ async function runTwice(name: 'calico' | 'cilium', scenario: string, exitCode: n
 }
 
 test(
-  'calico with kube-vip passes the short job, built anew and from saved disks',
+  'calico with kube-vip passes the short job, on a new lab and on its saved disks',
   { timeout: 3_600_000 },
   async () => {
     expect(await runTwice('calico', 'short', 0)).toMatch(/Not tested: .*CAP_SYS_TIME for kube-vip/);
@@ -98,7 +98,7 @@ test(
 );
 
 test(
-  'cilium on one control-plane node gets its verdict, built anew and from saved disks',
+  'cilium on one control-plane node gets its verdict, on a new lab and on its saved disks',
   { timeout: 3_600_000 },
   async () => {
     expect(await runTwice('cilium', 'kill-apiserver', 1)).toContain('There is only one control-plane node');

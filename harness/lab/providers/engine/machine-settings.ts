@@ -11,7 +11,7 @@ const MAX_NAMED = 10;
 const IGNORED_PATTERN =
   /\/(ns_last_pid|tainted|hostname|domainname|perf_event_max_sample_rate|hung_task_warnings|\w+_next_id|max_inotify_\w+)$|\/(inotify|sched_domain)\//;
 
-/** Each host has a network of its own, so the settings of the network are left out, except the size of the conntrack table. */
+/** Each host has a network of its own, so the settings of the network are left out, except the parameters of conntrack's module. */
 export const PRINT_KERNEL_SETTINGS_SCRIPT = `find /proc/sys /sys/kernel/mm/transparent_hugepage /sys/module/nf_conntrack/parameters \\
   \\( -path /proc/sys/net -o -name binfmt_misc \\) -prune -o -type f -perm -204 -exec grep -aH -m 1 '' {} +`;
 
