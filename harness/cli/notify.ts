@@ -1,7 +1,7 @@
 // Sends the summary of a run to the URLs in holdfast.yaml.
 import pRetry from 'p-retry';
 import { countsTowardsVerdict, exitCodeOf } from '../judge/result/result.ts';
-import type { RunReport } from '../report/report.ts';
+import { releaseOf, type RunReport } from '../report/report.ts';
 import { overviewLines } from '../report/reporters/overview/text.ts';
 import { getReportSections } from '../report/reporters/sections/run.ts';
 import type { WebhookNotification } from '../run/options/settings-file.ts';
@@ -74,7 +74,7 @@ function buildNotification(report: RunReport): { readonly text: string } & Reado
     verdict,
     cleanliness,
     cluster: run.topology,
-    kubernetes: run.profile,
+    kubernetes: releaseOf(report.topology) ?? 'unknown',
     run: run.id,
     ...(job !== undefined && { job }),
     scenarios: counted.map(({ name, verdict: shown }) => ({ name, verdict: shown })),

@@ -32,7 +32,10 @@ const k0sSpecSchema = optionalMapping({
   api: optionalMapping({ address: textSchema.nullish(), externalAddress: textSchema.nullish() }),
   storage: optionalMapping({
     type: textSchema.nullish(),
-    etcd: optionalMapping({ externalCluster: optionalMapping({}) }),
+    etcd: optionalMapping({
+      externalCluster: optionalMapping({}),
+      extraArgs: optionalMapping({ 'election-timeout': z.unknown().optional() }),
+    }),
     kine: optionalMapping({ dataSource: textSchema.nullish() }),
   }),
   network: optionalMapping({

@@ -18,6 +18,8 @@ export interface LintFinding {
   readonly about?: { readonly programs: readonly string[]; readonly text?: string | undefined };
   /** The name of the vrrp_script that the finding is about. */
   readonly script?: string;
+  /** Set if the pods that the finding is about share this node, but could spread if there were more nodes like it. */
+  readonly crowdedNode?: string;
   readonly what: string;
   readonly consequence: string;
   readonly remedy: string;

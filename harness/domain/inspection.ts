@@ -173,6 +173,8 @@ export interface SingleNodeWorkload {
   readonly node: string;
   /** Whether the workload is in the namespace kube-system. */
   readonly isAddOn: boolean;
+  /** Set if the workload selects a label that further nodes could have, and not the node's name. */
+  readonly fitsSimilarNode?: true;
 }
 
 /** A static pod whose kubelet contacts the registry each time the container starts. */

@@ -24,7 +24,10 @@ type K0sSpec = OptionalMapping<{
   api: OptionalMapping<{ address: string; externalAddress: string }>;
   storage: OptionalMapping<{
     type: string;
-    etcd: OptionalMapping<{ externalCluster: object }>;
+    etcd: OptionalMapping<{
+      externalCluster: object;
+      extraArgs: OptionalMapping<{ 'election-timeout': unknown }>;
+    }>;
     kine: OptionalMapping<{ dataSource: string }>;
   }>;
   network: OptionalMapping<{

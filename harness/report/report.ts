@@ -1,6 +1,7 @@
 // Defines reporters and their input: the judged run, and what reports show of each scenario. The size of this input does not grow with the
 // number of samples.
 import type { Description } from '../domain/description.ts';
+import { awaitsProvision } from '../domain/topology/provision.ts';
 import type { RunResultFile, ScenarioResult } from '../judge/result/result.ts';
 import type { LogLine, LogsCollected } from '../record/events.ts';
 import type { Chart } from './chart.ts';
@@ -85,4 +86,12 @@ export interface Reporter {
     assets: PageAssets,
     files?: readonly string[],
   ) => Readonly<Record<string, string>>;
+}
+
+/**
+ * Returns the release of Kubernetes that the cluster ran, or undefined if the user's commands have not installed one. A run's profile is no
+ * release: for blank hosts, it names their operating system.
+ */
+export function releaseOf(topology: Description): string | undefined {
+  return awaitsProvision(topology) ? undefined : topology.cluster.kubernetesVersion;
 }

@@ -16,6 +16,17 @@ const anyOf = (...requirements: readonly string[]) => {
 };
 
 test.each([
+  [{ nodeSelector: { role: 'worker' } }, true],
+  [{ nodeSelector: { 'kubernetes.io/hostname': 'w' } }, undefined],
+  [{ nodeName: 'w' }, undefined],
+])('a second node like the only one fits %j: %s', (pod, expected) => {
+  const worker = { metadata: { name: 'w', labels: { role: 'worker', 'kubernetes.io/hostname': 'w' } } };
+  const workload = { kind: 'Deployment', metadata: {}, replicas: 2, pod: { containers: [], ...pod } };
+  const found = findSingleNodeWorkloads([workload], [...NODES, worker]);
+  expect(found.map(({ fitsSimilarNode }) => fitsSimilarNode)).toEqual([expected]);
+});
+
+test.each([
   [[], 'shop', 2, {}],
   [['b'], 'shop', 2, { nodeName: 'b' }],
   [[], 'shop', 1, { nodeName: 'b' }],

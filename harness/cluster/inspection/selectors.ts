@@ -33,6 +33,9 @@ export function findSingleNodeWorkloads(
     if (!pod || nodes.length < 2 || replicas < (isAddOn ? 1 : 2)) return [];
     const [only, other] = nodes.filter((node) => matchesNodeConstraints(pod, node));
     if (!only || other) return [];
-    return { kind, namespace, name, node: only.metadata?.name ?? '', isAddOn };
+    const { name: node = '', labels } = only.metadata ?? {};
+    const similar = { name: `${node}-2`, labels: { ...labels, 'kubernetes.io/hostname': `${node}-2` } };
+    const fitsSimilarNode = matchesNodeConstraints(pod, { metadata: similar });
+    return { kind, namespace, name, node, isAddOn, ...(fitsSimilarNode && { fitsSimilarNode }) };
   });
 }

@@ -1,12 +1,12 @@
 // Finds the version of etcd that the user's files name.
-import type { DescribedTopology } from '../../domain/topology/topology.ts';
+import type { Description } from '../../domain/description.ts';
 import { scalarToString } from '../kube-vip/mappings.ts';
 import { valueAtPath } from '../located-yaml.ts';
 import { userStaticPods } from './host-files.ts';
 import { mergeDocumentsOfKind, userKubeadmDocuments } from './kubeadm-documents.ts';
 
 /** Returns a version such as "3.5.21", from the image of etcd's static pod or else from kubeadm's `imageTag`. */
-export function userEtcdVersion(topology: DescribedTopology): string | undefined {
+export function userEtcdVersion(topology: Description): string | undefined {
   const cluster = mergeDocumentsOfKind(userKubeadmDocuments(topology), 'ClusterConfiguration');
   const tags = [
     ...topology.hosts

@@ -35,6 +35,10 @@ export function hasUserDns({ provision }: Pick<Lab, 'provision'>): boolean {
   return provision?.outcome?.hasLeftCluster === true && !provision.outcome.added.includes('dns');
 }
 
+export function hasSuppliedDns(lab: Pick<Lab, 'provision' | 'dns'>): boolean {
+  return (lab.dns ?? 'none') !== 'none' && !hasUserDns(lab);
+}
+
 /**
  * Returns the line that names all that holdfast has supplied or had to change in a lab with the user's design.
  * @param later what a run has learned after the build
@@ -45,14 +49,14 @@ export function describeUntested(lab: Lab, later: readonly string[] = []): strin
 }
 
 function untestedByBuild(lab: Lab): readonly string[] {
-  const { userFiles, provision, dns = 'none' } = lab;
+  const { userFiles, provision } = lab;
   if (!userFiles || awaitsProvision(lab)) return [];
   const savedOn = provision?.outcome?.savedAt?.replace(/T.*/, '');
   const supplied = [
     ...(provision?.outcome?.hasLeftCluster ? [] : ['installation of Kubernetes']),
     ...suppliedPrograms(lab).map((name) => (name === 'balancer' ? 'HAProxy' : name)),
     ...(hasUserPodNetwork(lab) ? [] : ['pod network']),
-    ...(hasUserDns(lab) || dns === 'none' ? [] : ['DNS']),
+    ...(hasSuppliedDns(lab) ? ['DNS'] : []),
   ];
   return [
     ...(supplied.length > 0 ? [`your ${formatNameList(supplied)} (holdfast supplied its own)`] : []),

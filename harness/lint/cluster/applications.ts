@@ -31,6 +31,7 @@ export const APPLICATION_RULES = defineRuleSet({
           id: WORKLOAD_ON_ONE_NODE_ID,
           severity: 'weakness',
           where: name,
+          crowdedNode: node,
           what: `all ${ready} ready pods of the ${kind} ${name} run on ${node}`,
           consequence: `it stops serving with that node; holdfast lint --without ${node} tells for how long`,
           remedy: 'add a podAntiAffinity or a spread constraint for kubernetes.io/hostname, and restart them',

@@ -5,6 +5,8 @@ import { valueIfRead } from '../../domain/snapshot.ts';
 import { pluralize } from '../../util/text.ts';
 import { mistakeRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
+export const DNS_ON_ONE_NODE_ID = 'dns-on-one-node';
+
 export const DNS_RULES = defineRuleSet({
   subject: 'DNS',
   needs: ['dns'],
@@ -12,7 +14,7 @@ export const DNS_RULES = defineRuleSet({
     'dns-down': mistakeRule('The DNS of the cluster has no ready pod.', 'Repair its pods.', {
       isBrokenNow: true,
     }),
-    'dns-on-one-node': weaknessRule(
+    [DNS_ON_ONE_NODE_ID]: weaknessRule(
       'All ready pods of DNS run on one node.',
       'Run two replicas or more, with an anti-affinity.',
     ),
@@ -37,16 +39,17 @@ function lintDns(pods: readonly DnsPod[], nodes: number | undefined): Defect[] {
     ];
   }
   if (others.length > 0 || nodes === 1) return [];
-  return [
-    {
-      id: 'dns-on-one-node',
-      severity: 'weakness',
-      where: node,
-      what: `the DNS of the cluster runs on ${node} alone`,
-      consequence: 'names do not resolve until its pods are replaced',
-      proof: `${pluralize(ready.length, 'ready pod')}, on ${node}`,
-      remedy: 'run two replicas or more, with a podAntiAffinity for kubernetes.io/hostname, and restart them',
-      shows: { when: 'loss', hosts: [node] },
-    },
-  ];
+  return [{ ...dnsOnOneNodeFinding(node), proof: `${pluralize(ready.length, 'ready pod')}, on ${node}` }];
+}
+
+export function dnsOnOneNodeFinding(node: string): Omit<Defect, 'proof'> {
+  return {
+    id: DNS_ON_ONE_NODE_ID,
+    severity: 'weakness',
+    where: node,
+    what: `the DNS of the cluster runs on ${node} alone`,
+    consequence: 'names do not resolve until its pods are replaced',
+    remedy: 'run two replicas or more, with a podAntiAffinity for kubernetes.io/hostname, and restart them',
+    shows: { when: 'loss', hosts: [node] },
+  };
 }

@@ -5,9 +5,12 @@ import { toleratedFailures, describeEtcdSizeWeakness } from '../../domain/quorum
 import { isUnread, type SnapshotWithDesign } from '../../domain/snapshot.ts';
 import type { Description, HostRole } from '../../domain/description.ts';
 import { endpointHostOf, hasMovingVip } from '../../domain/endpoint.ts';
+import { clusterTimerOf } from '../../domain/facts.ts';
 import { networkContains } from '../../domain/topology/addresses.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { quorumIfOtherwiseHealthy } from '../../model/impact.ts';
+import { formatRoundedTime } from '../../util/text.ts';
+import { LONG_ETCD_ELECTION_TIMEOUT_MS } from '../cluster-facts.ts';
 import { noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 
 export const TOPOLOGY_RULES = defineRuleSet({
@@ -19,6 +22,10 @@ export const TOPOLOGY_RULES = defineRuleSet({
       'Run three members, on hosts that fail independently.',
     ),
     'etcd-even': noteRule('etcd has an even number of members.', 'Add a member.'),
+    'etcd-elects-slowly': weaknessRule(
+      "etcd's election timeout is longer than 5 s.",
+      'Lower it on every member.',
+    ),
     'etcd-on-nodes': weaknessRule(
       'etcd shares hosts with the workload.',
       'Move it to hosts of its own, or to the control-plane nodes.',
@@ -40,12 +47,14 @@ export const TOPOLOGY_RULES = defineRuleSet({
     ),
   },
   check: ({ design, etcd, apiservers, access }) => {
-    if (access !== 'kubeconfig') return lintTopology(design, etcd);
+    const slow = lintElectionTimeout(clusterTimerOf(design, 'etcdElection')?.value);
+    if (access !== 'kubeconfig') return [...lintTopology(design, etcd), ...slow];
     // The API shows neither which nodes may run applications nor the hosts of an external etcd, so only the rules that count apiservers and
     // etcd members apply.
     const apiserverRuleIds = apiservers && !isUnread(apiservers) ? ['one-master', 'two-masters'] : [];
     const etcdRuleIds = etcd && !isUnread(etcd) ? ['etcd-tolerates-nothing', 'etcd-even'] : [];
-    return lintTopology(design, etcd).filter(({ id }) => [...apiserverRuleIds, ...etcdRuleIds].includes(id));
+    const ids = [...apiserverRuleIds, ...etcdRuleIds];
+    return [...lintTopology(design, etcd).filter(({ id }) => ids.includes(id)), ...slow];
   },
 });
 
@@ -193,6 +202,23 @@ export function lintEtcdMemberCount(members: number, pluralNoun = 'members'): Li
         ? 'if any member fails, the API serves no writes and no consistent reads'
         : 'the extra member can fail but does not make etcd more fault-tolerant',
       remedy: `run ${members < 3 ? 3 : members + 1} ${pluralNoun}, on hosts that fail independently`,
+    },
+  ];
+}
+
+/** A follower notices a lost leader after one to two election timeouts. The limit for outages decides whether that is a weakness. */
+export function lintElectionTimeout(timeoutMs = 0): LintFinding[] {
+  if (timeoutMs <= LONG_ETCD_ELECTION_TIMEOUT_MS) return [];
+  const outageMs = 2 * timeoutMs;
+  return [
+    {
+      id: 'etcd-elects-slowly',
+      severity: 'note',
+      where: 'etcd',
+      outageMs,
+      what: `etcd has an election timeout of ${formatRoundedTime(timeoutMs)}`,
+      consequence: `after the loss of its leader, the API serves no writes and no consistent reads for up to ${formatRoundedTime(outageMs)}`,
+      remedy: `set election-timeout to at most ${LONG_ETCD_ELECTION_TIMEOUT_MS} on every member, and heartbeat-interval to at most a fifth of that`,
     },
   ];
 }

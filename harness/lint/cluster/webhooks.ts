@@ -59,6 +59,7 @@ export function lintWebhooks(webhooks: readonly RequiredWebhook[], nodes?: numbe
     const onOneNode: LintFinding = {
       ...common,
       id: 'webhook-on-one-node',
+      ...(node && (readyOn?.length ?? 0) > 1 && { crowdedNode: node }),
       what: `${backend} of an admission webhook runs on ${node ?? ''} alone`,
       consequence: `without that node, the API rejects ${writes}`,
       remedy: 'run two replicas or more, with a podAntiAffinity for kubernetes.io/hostname',

@@ -29,10 +29,11 @@ function singleNodeWorkloadDefects({ tied, apiservers }: InspectedCluster): Defe
   const onlyMaster = apiservers.length === 1 ? apiservers[0]?.host : undefined;
   return tied
     .filter(({ node }) => node !== onlyMaster)
-    .map(({ kind, namespace, name, node, isAddOn }) => ({
+    .map(({ kind, namespace, name, node, isAddOn, fitsSimilarNode }) => ({
       id: 'pinned-to-one-node',
       severity: 'weakness',
       where: `${kind} ${namespace}/${name}`,
+      ...(fitsSimilarNode && { crowdedNode: node }),
       what: `${name} may run on ${node} alone`,
       consequence: `${name} has no pod until that node is back`,
       proof: 'no other node fits its nodeName, nodeSelector and nodeAffinity',

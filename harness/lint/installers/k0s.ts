@@ -6,7 +6,7 @@ import { isMapping } from '../../config/yaml-documents.ts';
 import { DISTRIBUTIONS } from '../../domain/distributions.ts';
 import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { K0sConfig, K0sHost } from '../../domain/k0s.ts';
-import { lintEtcdMemberCount } from '../cluster/topology.ts';
+import { lintElectionTimeout, lintEtcdMemberCount } from '../cluster/topology.ts';
 import { pluralize } from '../../util/text.ts';
 import { lintVrrpPeers, type VrrpSettingNames } from '../keepalived/peers.ts';
 import { fatalRule, type RuleSetResult, defineRuleSet, weaknessRule } from '../rule.ts';
@@ -52,6 +52,7 @@ export const K0S_RULES = defineRuleSet({
   borrows: [
     'etcd-tolerates-nothing',
     'etcd-even',
+    'etcd-elects-slowly',
     'router-ids-differ',
     'router-id-twice',
     'advert-intervals-differ',
@@ -123,7 +124,8 @@ function lintK0sController(config: K0sConfig): readonly UnlocatedK0sFinding[] {
   const { api, network, storage } = config.spec ?? {};
   const hasAddress = Boolean(api?.externalAddress);
   const hasOwnBalancers = network?.nodeLocalLoadBalancing?.enabled;
-  const findings: UnlocatedK0sFinding[] = [];
+  const electionMs = Number(storage?.etcd?.extraArgs?.['election-timeout']) || undefined;
+  const findings: UnlocatedK0sFinding[] = lintElectionTimeout(electionMs);
   if (hasAddress && hasOwnBalancers === true) {
     findings.push({
       ...{ id: 'k0s-two-ways-to-the-api', severity: 'mistake' },

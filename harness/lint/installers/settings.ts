@@ -5,7 +5,7 @@ import { atLocations, type LintFinding } from '../../domain/finding.ts';
 import type { InstallerFile } from '../../domain/installer.ts';
 import type { KnownClusterFacts } from '../../domain/snapshot.ts';
 import { formatNameList } from '../../util/text.ts';
-import { lintEtcdMembers } from '../cluster/topology.ts';
+import { lintElectionTimeout, lintEtcdMembers } from '../cluster/topology.ts';
 import {
   lintAdvertisedAddress,
   lintCertificateNames,
@@ -54,6 +54,7 @@ export const INSTALLER_RULES = defineRuleSet({
     'no-leader-election',
     'etcd-tolerates-nothing',
     'etcd-even',
+    'etcd-elects-slowly',
   ],
   check: (snapshot) => {
     const { installers } = snapshot;
@@ -81,6 +82,7 @@ function lintInstaller(
     ...lintNodeSpecificArgs(one),
     ...lintCertificateNames(one, all, vips),
     ...lintEtcdMembers(etcdHosts),
+    ...lintElectionTimeout(one.electionMs),
     ...withoutElection.map((name): UnlocatedInstallerFinding => ({
       id: 'no-leader-election',
       severity: 'mistake',

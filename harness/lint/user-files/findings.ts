@@ -1,8 +1,9 @@
-// Traces the findings of a lab back to the user's files, and drops the findings about what holdfast itself has put into the lab.
-import type { Description } from '../../domain/description.ts';
+// Traces the findings of a lab back to the user's files, and drops the findings that the lab itself has caused.
+import { userEtcdVersion } from '../../config/lab-files/etcd-version.ts';
+import { type Description, hostsWithRole } from '../../domain/description.ts';
 import { type LintFinding, locationsOf } from '../../domain/finding.ts';
 import { FILE_SETTINGS, type FileSetting } from '../../domain/topology/file-settings.ts';
-import { hasUserDns } from '../../domain/topology/owners.ts';
+import { hasSuppliedDns } from '../../domain/topology/owners.ts';
 import {
   CNI_CONFIG_FOLDER,
   hasUserPodNetwork,
@@ -16,6 +17,7 @@ import { BALANCER_NEIGHBOUR_RULES } from '../balancer/neighbours.ts';
 import { BALANCER_REACH_RULES } from '../balancer/reach.ts';
 import { BALANCER_STARTUP_RULES } from '../balancer/startup.ts';
 import { WORKLOAD_ON_ONE_NODE_ID } from '../cluster/applications.ts';
+import { DNS_ON_ONE_NODE_ID } from '../cluster/dns.ts';
 import { ETCD_VERSION_RULES } from '../cluster/etcd-versions.ts';
 import { APISERVER_RULES } from '../defects/apiservers.ts';
 import { BOOT_RULES } from '../defects/boot.ts';
@@ -97,6 +99,7 @@ const SETTING_BY_RULES: readonly (readonly [ids: readonly string[], setting: Fil
   [['network-plugin-missing'], { programs: [CNI_CONFIG_FOLDER] }],
   [['hostname-not-kept'], { programs: ['hostname'] }],
   [['two-manifests'], { programs: ['/manifests/'] }],
+  [['etcd-elects-slowly'], FILE_SETTINGS['election-timeout of etcd']],
   [['pinned-to-one-member', 'path-to-etcd'], FILE_SETTINGS['etcd-servers']],
   [
     ['apiserver-address'],
@@ -122,24 +125,13 @@ const FILE_RULE_IDS: ReadonlySet<string> = new Set([
   ...idsOf(BOOT_RULES, KUBEADM_RULES),
 ]);
 
-/** A lab has few workers, and the scheduler places pods on them by chance. */
-const LAB_RULE_IDS: ReadonlySet<string> = new Set(['one-node', WORKLOAD_ON_ONE_NODE_ID]);
-
 /** What these rules find says nothing about production, unless the user's commands have brought everything to blank hosts. */
 const IMAGE_RULE_IDS: ReadonlySet<string> = new Set([
   // holdfast lays the user's files over the hosts a second time, when their programs already run.
   'file-changed',
-  // holdfast chooses the version of etcd, and loads the images.
-  ...idsOf(ETCD_VERSION_RULES),
+  // holdfast loads the images.
   'image-missing',
   'static-pod-needs-registry',
-]);
-
-/** These rules advise spreading pods, which is impossible with a single worker. */
-const SPREAD_RULE_IDS: ReadonlySet<string> = new Set([
-  'webhook-on-one-node',
-  'pinned-to-one-node',
-  'dns-on-one-node',
 ]);
 
 /** Returns the findings that the user is responsible for, each with the user's files that it is about, if they are known. */
@@ -149,7 +141,8 @@ export function findingsOfUser<Finding extends LintFinding>(
   files: ReadableUserFiles,
 ): Finding[] {
   return findings
-    .filter(({ id }) => !isAboutTheLab(id, design))
+    .filter((finding) => !isCausedByLab(finding, design))
+    .map((finding) => withSeverityInLab(finding, design))
     .filter((finding) => finding.id !== NO_SCRIPT_USER_ID || !hasScriptUser(finding, files))
     .flatMap((finding) => {
       const places = [...new Set(finding.files ?? locateFinding(finding, files))];
@@ -158,14 +151,25 @@ export function findingsOfUser<Finding extends LintFinding>(
     });
 }
 
-function isAboutTheLab(id: string, design: Description): boolean {
-  const { hosts, dns = 'none', os } = design;
-  if (id === 'dns-on-one-node' && dns !== 'none' && !hasUserDns(design)) return true;
-  if (IMAGE_RULE_IDS.has(id)) return os === undefined;
+function isCausedByLab({ id, what, crowdedNode }: LintFinding, design: Description): boolean {
+  if (id === 'one-node') return true;
+  // CoreDNS also runs on control-plane nodes, so the number of workers is no reason for this finding.
+  if (id === DNS_ON_ONE_NODE_ID) return hasSuppliedDns(design);
   // The routes between the hosts belong to holdfast's pod network, unless the user has replaced that.
-  if (id === 'pinned-to-one-gateway' && !hasUserPodNetwork(design)) return true;
-  const workers = hosts.filter(({ roles }) => roles.includes('node'));
-  return LAB_RULE_IDS.has(id) || (SPREAD_RULE_IDS.has(id) && workers.length < 2);
+  if (id === 'pinned-to-one-gateway') return !hasUserPodNetwork(design);
+  if (IMAGE_RULE_IDS.has(id)) return design.os === undefined;
+  if (Object.hasOwn(ETCD_VERSION_RULES.rules, id)) {
+    const chosen = userEtcdVersion(design);
+    return design.os === undefined && (chosen === undefined || !what.includes(chosen));
+  }
+  const [worker, second] = hostsWithRole(design, 'node');
+  return worker !== undefined && second === undefined && crowdedNode === worker.name;
+}
+
+/** Among the few workers of a lab, the scheduler may put all replicas on one by chance, which must not decide a verdict. */
+function withSeverityInLab<Finding extends LintFinding>(finding: Finding, design: Description): Finding {
+  const isOnWorker = hostsWithRole(design, 'node').some(({ name }) => name === finding.crowdedNode);
+  return finding.id === WORKLOAD_ON_ONE_NODE_ID && isOnWorker ? { ...finding, severity: 'note' } : finding;
 }
 
 function hasScriptUser(finding: LintFinding, files: ReadableUserFiles): boolean {

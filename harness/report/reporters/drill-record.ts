@@ -1,15 +1,10 @@
 // Writes drill.md: one section for each drill of a run, with what an auditor needs to file it.
 import { describeCommandEnd } from '../../judge/timeline/drill-view.ts';
 import type { DrillResult } from '../../judge/result/drill.ts';
-import {
-  countsTowardsVerdict,
-  exitCodeOf,
-  type RunResultFile,
-  type ScenarioResult,
-} from '../../judge/result/result.ts';
+import { countsTowardsVerdict, exitCodeOf, type ScenarioResult } from '../../judge/result/result.ts';
 import { escapeMarkdown } from '../../util/escape.ts';
 import { capitalize, formatIsoToMinute, formatRoundedTime, markdownTable } from '../../util/text.ts';
-import type { RunReport } from '../report.ts';
+import { releaseOf, type RunReport } from '../report.ts';
 import { drillLines } from './drill-lines.ts';
 
 const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
@@ -20,14 +15,14 @@ const RESULT_WORDS: Readonly<Record<ScenarioResult['verdict'], string>> = {
 };
 
 /** A run without a drill gets no file. */
-export function renderDrillRecord({ result }: RunReport): Readonly<Record<string, string>> {
-  const sections = result.scenarios
+export function renderDrillRecord(report: RunReport): Readonly<Record<string, string>> {
+  const sections = report.result.scenarios
     .filter(countsTowardsVerdict)
-    .flatMap((one) => (one.drill && !one.drill.applied ? renderDrill(one, one.drill, result) : []));
+    .flatMap((one) => (one.drill && !one.drill.applied ? renderDrill(one, one.drill, report) : []));
   return sections.length > 0 ? { 'drill.md': `${sections.join('\n\n')}\n` } : {};
 }
 
-function renderDrill(scenario: ScenarioResult, drill: DrillResult, result: RunResultFile): string {
+function renderDrill(scenario: ScenarioResult, drill: DrillResult, { result, topology }: RunReport): string {
   const { run } = result;
   const { name, hypothesis, startedAt, verdict, faults, limits = [], causes = [] } = scenario;
   const destroyed = faults.map(({ kind, target }) => `${kind} on ${target.replaceAll(',', ', ')}`);
@@ -43,7 +38,7 @@ function renderDrill(scenario: ScenarioResult, drill: DrillResult, result: RunRe
     ['Destroyed', destroyed.join('; ') || 'nothing'],
     ...drillLines(drill).map(({ label, text }) => [label, text]),
     ['Limits', limits.join('; ') || 'none'],
-    ['Performed on', `${run.topology} (${run.provider}), Kubernetes ${run.profile}`],
+    ['Performed on', `${run.topology} (${run.provider}), Kubernetes ${releaseOf(topology) ?? 'unknown'}`],
     ['Evidence', `journal.jsonl of the run ${run.id}, holdfast ${run.holdfast}`],
   ];
   const faultMs = faults[0]?.injectedAtMs ?? Infinity;

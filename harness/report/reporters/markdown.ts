@@ -3,7 +3,7 @@
 import { countsTowardsVerdict } from '../../judge/result/result.ts';
 import { escapeMarkdown, toSingleLine } from '../../util/escape.ts';
 import { pluralize } from '../../util/text.ts';
-import type { RunReport } from '../report.ts';
+import { releaseOf, type RunReport } from '../report.ts';
 import { escapeHtml } from './html/markup.ts';
 import type { Advice, Overview, OverviewRow } from './overview/overview.ts';
 import { answerLines, DO_FIRST, rowName, rowResultText } from './overview/text.ts';
@@ -76,12 +76,12 @@ function adviceToMarkdown({ why, what, places = [] }: Advice, prefix = ''): stri
   return quoted.length === 0 ? advice : `${advice}\n${fencedCodeBlock(quoted.join('\n'), 'text')}`;
 }
 
-export function renderToleranceMarkdown({ result: { run }, scenarios }: RunReport): string {
+export function renderToleranceMarkdown({ result: { run }, scenarios, topology }: RunReport): string {
   return `# Fault tolerance of topology ${escapeMarkdown(run.topology)}
 
 ${blocksToMarkdown([toleranceTable(scenarios.filter(({ result }) => countsTowardsVerdict(result)))])}
 ${TOLERANCE_TABLE_LEGEND}
-Run ${run.id}, Kubernetes ${run.profile}, seed ${run.seed}.
+Run ${run.id}, Kubernetes ${releaseOf(topology) ?? 'unknown'}, seed ${run.seed}.
 `;
 }
 

@@ -7,6 +7,7 @@ import { isEndless } from '../../../judge/account/losses.ts';
 import type { Trial } from '../../../judge/account/trials.ts';
 import type { RunResultFile, ScenarioResult } from '../../../judge/result/result.ts';
 import type { SlowSetting, UserFinding } from '../../../judge/result/user-files.ts';
+import { findSlowSettings } from '../../../judge/verdict/user-files/slow-settings.ts';
 import { openFindingsOf } from '../../../judge/verdict/user-files/user-files.ts';
 import { isAboutApplication, isAccepted } from '../../../judge/verdict/violations/violations.ts';
 import { lintTopology } from '../../../lint/cluster/topology.ts';
@@ -48,10 +49,14 @@ export function adviceOfCause({ name, title, remedy }: ScenarioCause, result: Us
   };
 }
 
-/** Returns advice for each defect in the user's files, except for those on the lines that a cause already names. */
-export function adviceOfFindings(result: RunResultFile): Advice[] {
+/**
+ * Returns advice for each defect in the user's files, except for those on the lines that a cause already names.
+ * @param shown the advice that the reader has seen, whose causes are left out too
+ */
+export function adviceOfFindings(result: RunResultFile, shown: readonly Advice[] = []): Advice[] {
   const named = Object.values(result.userFiles?.causes ?? {}).flat();
-  const isNamed = ({ files }: UserFinding): boolean =>
+  const isNamed = ({ id, files }: UserFinding): boolean =>
+    shown.some(({ cause }) => cause === id) ||
     files?.every((file) => /:\d+$/.test(file) && named.includes(file)) === true;
   const open = openFindingsOf(result.userFiles).filter((one) => !isNamed(one));
   return [...Map.groupBy(open, ({ id }) => id).values()].flatMap((same) =>
@@ -101,11 +106,15 @@ export function mostUrgentAdvice(facts: RunFacts, hasWeakDesign: boolean): Advic
   );
 }
 
+/** A finding in the user's files is no advice for a failure, unless it is that failure's proven cause. */
 function adviceForFailure(facts: RunFacts): Advice | undefined {
   const { result } = facts.report;
+  const slowSettings = result.userFiles?.slowSettings ?? [];
   const failed = facts.failures.find((one) => one.result === 'fails');
-  const gravest = failed?.violations.find((one) => !isAccepted(one));
-  const { drill, causes: [mistake] = [] } = failed?.scenario ?? {};
+  if (!failed)
+    return adviceOfFindings(result)[0] ?? (slowSettings[0] && adviceOfSlowSetting(slowSettings[0], result));
+  const gravest = failed.violations.find((one) => !isAccepted(one));
+  const { drill, causes: [mistake] = [] } = failed.scenario;
   if (drill)
     return mistake ? adviceOfCause(mistake, result) : adviceForDrill(drill, gravest?.harm === 'data');
   if (gravest && isAboutApplication(gravest))
@@ -114,15 +123,16 @@ function adviceForFailure(facts: RunFacts): Advice | undefined {
       what: `Read its ${gravest.subject === 'application' ? 'events and log' : 'output'} below.`,
     };
   const cause = causesForUser(facts).find(({ name }) => gravest?.causes?.includes(name));
-  const [slow] = (result.userFiles?.slowSettings ?? []).map((one) => adviceOfSlowSetting(one, result));
-  if (slow && gravest?.check === 'limits-kept') return slow;
-  if (cause) return adviceOfCause(cause, result);
-  return adviceOfFindings(result)[0] ?? slow ?? (failed && adviceWithoutCause(failed, facts));
+  const violations = failed.violations.filter(({ subject }) => subject === gravest?.subject);
+  const [blamed] = findSlowSettings([{ ...failed.scenario, violations }], {});
+  const slow = slowSettings.find(({ setting }) => setting === blamed?.setting);
+  if (slow && (!cause || gravest?.check === 'limits-kept')) return adviceOfSlowSetting(slow, result);
+  return cause ? adviceOfCause(cause, result) : adviceWithoutCause(failed, facts);
 }
 
 function adviceWithoutCause(
   { scenario, loss, violations }: Trial,
-  { failures, isAboutApplication: isOurDesign }: RunFacts,
+  { failures, report, isAboutApplication: isOurDesign }: RunFacts,
 ): Advice {
   const which = failures.length > 1 ? 'the worst failure' : 'the failure';
   const logs = scenario.applicationLogs
@@ -140,6 +150,11 @@ function adviceWithoutCause(
           why: 'The failure is in the cluster, not in your application',
           what: `Read the timeline of ${which} in the report.`,
         };
+  if (openFindingsOf(report.result.userFiles).length > 0)
+    return {
+      why: 'There is no known cause',
+      what: `Read the timeline of ${which} in the report. The problems in your files may or may not be related.`,
+    };
   if (scenario.checks.every(({ name, verdict }) => verdict !== 'fail' || name === 'limits-kept'))
     return {
       why: 'The cluster works as designed, but the design is too slow for your limit',

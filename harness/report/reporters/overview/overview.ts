@@ -77,7 +77,7 @@ export interface OverviewRow {
 }
 
 export interface RowGroup {
-  /** Stands above the rows if none of `causes` does. */
+  /** Stands above a group that has only rows, or only causes. */
   readonly heading?: string | undefined;
   /** The causes of these rows that the overview has not named yet. */
   readonly causes: readonly Advice[];

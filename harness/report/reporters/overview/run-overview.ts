@@ -6,7 +6,7 @@ import { hasOutage } from '../../../judge/account/losses.ts';
 import type { Trial } from '../../../judge/account/trials.ts';
 import { exitCodeOf } from '../../../judge/result/result.ts';
 import { formatIsoToMinute, pluralize } from '../../../util/text.ts';
-import type { RunReport } from '../../report.ts';
+import { releaseOf, type RunReport } from '../../report.ts';
 import {
   adviceOfCause,
   adviceOfFindings,
@@ -73,7 +73,7 @@ export function runOverview(report: RunReport): Overview {
           causes: [],
           rows: rest,
         },
-        { causes: furtherAdvice(facts, [action, ...groups.flatMap(({ causes }) => causes)]), rows: [] },
+        ...furtherAdvice(facts, [action, ...groups.flatMap(({ causes }) => causes)]),
       ].filter(({ rows, causes }) => rows.length + causes.length > 0),
     ),
     folded: {
@@ -97,8 +97,8 @@ export function describeRun({ result: { run }, topology }: RunReport): string {
   // A lab whose commands have failed has no design to describe.
   const owners = awaitsProvision(topology) ? undefined : describeOwners(topology);
   const configuration = owners === undefined ? '' : ` Configuration: ${owners}.`;
-  // The commands may install any release.
-  const release = awaitsProvision(topology) ? '' : `Kubernetes ${topology.cluster.kubernetesVersion}, `;
+  const version = releaseOf(topology);
+  const release = version === undefined ? '' : `Kubernetes ${version}, `;
   return `Cluster “${run.topology}”, ${release}${formatIsoToMinute(run.startedAt)} UTC.${configuration}`;
 }
 
@@ -149,7 +149,10 @@ function groupsByCause(
     const ids = same[0]?.violations[0]?.causes ?? [];
     const causes = (result.causes ?? []).filter(({ name }) => ids.includes(name) && !named.has(name));
     for (const id of ids) named.add(id);
-    const heading = ids.length > 0 ? 'Caused by the problem under “Do first”' : 'Without a known cause';
+    const problem = ids.some((id) => id === action.cause)
+      ? 'the problem under “Do first”'
+      : 'a problem above';
+    const heading = ids.length > 0 ? `Caused by ${problem}` : 'Without a known cause';
     const needsHeading =
       causes.length === 0 && (ids.length > 0 ? same.length < failures.length : groups.length > 1);
     return {
@@ -160,26 +163,30 @@ function groupsByCause(
   });
 }
 
-/** Returns the causes, slow settings and findings that neither the action nor a group of rows has named. */
-function furtherAdvice(facts: RunFacts, named: readonly Advice[]): Advice[] {
+/**
+ * Returns the causes, slow settings and findings that neither the action nor a group of rows has named. Without their headings, they would
+ * read as remedies for the last row.
+ */
+function furtherAdvice(facts: RunFacts, named: readonly Advice[]): RowGroup[] {
   const { result } = facts.report;
   const isNew = ({ why }: Advice): boolean => !named.some((one) => one.why === why);
-  const findings = adviceOfFindings(result).filter(isNew);
+  const causes = causesForUser(facts)
+    .map((cause) => adviceOfCause(cause, result))
+    .filter(({ cause }) => !named.some((one) => one.cause === cause));
+  const slow = (result.userFiles?.slowSettings ?? []).map((one) => adviceOfSlowSetting(one, result));
+  const findings = adviceOfFindings(result, [...named, ...causes]).filter(isNew);
   const more = findings.length - MAX_FURTHER_FINDINGS;
+  const rest = {
+    why: `Your files have ${pluralize(more, 'more defect')}`,
+    what: 'See “Your files” in the report.',
+  };
   return [
-    ...causesForUser(facts)
-      .map((cause) => adviceOfCause(cause, result))
-      .filter(isNew),
-    ...(result.userFiles?.slowSettings ?? []).map((one) => adviceOfSlowSetting(one, result)).filter(isNew),
-    ...findings.slice(0, MAX_FURTHER_FINDINGS),
-    ...(more > 0
-      ? [
-          {
-            why: `Your files have ${pluralize(more, 'more defect')}`,
-            what: 'See “Your files” in the report.',
-          },
-        ]
-      : []),
+    { heading: 'Other causes in this run', causes: [...causes, ...slow.filter(isNew)], rows: [] },
+    {
+      heading: 'Other problems in your files',
+      causes: [...findings.slice(0, MAX_FURTHER_FINDINGS), ...(more > 0 ? [rest] : [])],
+      rows: [],
+    },
   ];
 }
 

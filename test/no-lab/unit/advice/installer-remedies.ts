@@ -68,6 +68,13 @@ export const OF_INSTALLERS = [
       'apiServer: {}',
       `apiServer: { extraArgs: [{ name: advertise-address, value: ${HOST} }] }`,
     ],
+    [
+      'etcd-elects-slowly',
+      'at most 5000',
+      '{ external: { endpoints: [https://a:2379, https://b:2379, https://c:2379] } }',
+      '{ local: { extraArgs: [{ name: election-timeout, value: "50000" }] } }',
+      '{ local: { extraArgs: [{ name: election-timeout, value: "5000" }] } }',
+    ],
     ['pinned-to-one-apiserver', 'set controlPlaneEndpoint', `${VIP}:6443`, `${HOST}:6443`],
     ['pinned-to-one-apiserver', 'set controlPlaneEndpoint', `controlPlaneEndpoint: ${VIP}:6443`, ''],
     [
