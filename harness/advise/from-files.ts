@@ -1,5 +1,5 @@
 // Builds one snapshot from the configuration files of a cluster. Both `lint` and `predict` start from this snapshot.
-import { basename } from 'node:path';
+import { basename, dirname, resolve, sep } from 'node:path';
 import type { ClusterFiles } from '../config/cluster-files.ts';
 import { findApiBackends, guessDistributionFromBackends } from '../config/haproxy/api-backends.ts';
 import { type KeepalivedConfFile, readKeepalivedConfFiles } from '../config/keepalived/keepalived-files.ts';
@@ -25,8 +25,10 @@ type SnapshotSectionsFromFiles = Pick<ClusterFiles, 'balancers' | 'kubeVip' | 'k
 export function snapshotOfFiles(
   files: ClusterFiles,
 ): SnapshotSectionsFromFiles & { readonly known: KnownClusterFacts } {
-  const { balancers, kubeVip, k0s, installers } = files;
-  const ofKeepalived = readKeepalivedConfFiles(keepalivedConfsIn(files));
+  const { kubeVip, k0s, installers } = files;
+  const confs = keepalivedConfsIn(files);
+  const ofKeepalived = readKeepalivedConfFiles(confs);
+  const balancers = withNearestKeepalived(files.balancers, confs);
   return {
     known: clusterFactsFromFiles(files, ofKeepalived.vrrp),
     ...ofKeepalived,
@@ -35,6 +37,31 @@ export function snapshotOfFiles(
     k0s,
     installers,
   };
+}
+
+/** A balancer and a keepalived.conf are on one host, unless either has a nearer partner, as cp-1/haproxy.cfg has in cp-1/keepalived.conf. */
+function withNearestKeepalived(
+  balancers: ClusterFiles['balancers'],
+  confs: readonly KeepalivedConfFile[],
+): ClusterFiles['balancers'] {
+  const serving = findApiBackends(balancers).map(({ balancer }) => balancer);
+  const nearest = (file: string, others: readonly { readonly file: string }[]): number =>
+    Math.max(...others.map((other) => sharedFolderDepth(file, other.file)));
+  const balancerDepths = new Map(confs.map(({ file }) => [file, nearest(file, serving)]));
+  return balancers.map((balancer) => {
+    const depth = nearest(balancer.file, confs);
+    const beside = confs.filter(
+      ({ file }) => sharedFolderDepth(file, balancer.file) === depth && balancerDepths.get(file) === depth,
+    );
+    if (beside.length === confs.length) return balancer;
+    return { ...balancer, keepalivedHosts: readKeepalivedConfFiles(beside).vrrp.map(({ host }) => host) };
+  });
+}
+
+function sharedFolderDepth(file: string, other: string): number {
+  const [own = [], others = []] = [file, other].map((one) => dirname(resolve(one)).split(sep));
+  const depth = own.findIndex((folder, index) => folder !== others[index]);
+  return depth === -1 ? own.length : depth;
 }
 
 function clusterFactsFromFiles(

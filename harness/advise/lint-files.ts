@@ -59,7 +59,7 @@ export function lint(
   const reports = [
     ...files.topologies.map(({ name, topology }) =>
       awaitsProvision(topology)
-        ? reportOfUnbuilt(name, files.names.length === files.topologies.length)
+        ? reportOfUnbuilt(name)
         : buildLintReport([name], [{ files: [name] }, lintTopologyAndFiles(topology)], settings),
     ),
     ...clusters.flatMap((one) => lintFilesOfCluster(one, names, settings)),
@@ -70,10 +70,9 @@ export function lint(
   );
 }
 
-/** @param isAlone whether nothing else could be checked */
-function reportOfUnbuilt(name: string, isAlone: boolean): LintReport {
+function reportOfUnbuilt(name: string): LintReport {
   const notChecked = [`${name}: ${UNBUILT_TEXT}; ${UNBUILT_HINT}`];
-  return { subject: name, findings: [], checked: [], notChecked, ...(isAlone && { unrelated: [name] }) };
+  return { subject: name, findings: [], checked: [], notChecked, unrelated: [name] };
 }
 
 function lintFilesOfCluster(

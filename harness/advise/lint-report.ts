@@ -144,3 +144,11 @@ export function hasLintFailed(report: LintReport): boolean {
   const { findings, hosts = [] } = report;
   return findings.some(isOpenFinding) || hosts.some((loss) => isUnacceptedHostLoss(loss, report));
 }
+
+/** Whether nothing was checked at all, or a relevant file or a part of a running cluster could not be read. */
+export function isLintIncomplete(reports: readonly LintReport[]): boolean {
+  return (
+    reports.every(({ checked }) => checked.length === 0) ||
+    reports.some(({ hosts, notChecked, unrelated }) => (hosts ? notChecked.length > 0 : unrelated))
+  );
+}

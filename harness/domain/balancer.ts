@@ -4,6 +4,8 @@ export interface BalancerFile {
   /** The path of the configuration file, or "host:path" if it was read from a host. */
   readonly file: string;
   readonly program: 'HAProxy' | 'nginx';
+  /** The hosts of the keepalived instances that run beside it. Absent if the file may be on any host. */
+  readonly keepalivedHosts?: readonly string[];
   /** All backends that have servers, including backends for services other than the Kubernetes API. */
   readonly backends: readonly BalancerBackend[];
   /** The places where nginx passes HTTP requests to apiservers. They are no backends, because holdfast predicts nothing about them. */

@@ -157,6 +157,16 @@ describe('holdfast lint', () => {
     expect(await run(folder)).toMatchObject({ code: 2 });
   });
 
+  test.each([
+    ['alone', {}],
+    ['beside an unrelated file', { 'README.txt': 'A lab.' }],
+    ['beside a file without findings', { 'keepalived.conf': CONF(100) }],
+  ])('a folder with an unbuilt lab %s does not pass', async (_, others) => {
+    const hosts = '[{ name: cp-1, address: 10.0.0.11, roles: [master, etcd] }]';
+    const lab = `vip: 10.0.0.10\nhosts: ${hosts}\nprovision: [ansible-playbook site.yml]\n`;
+    expect(await run(folderWith({ 'lab.yaml': lab, ...others }))).toMatchObject({ code: 2 });
+  });
+
   describe('with accepted findings', () => {
     const lintWith = (...entries: readonly string[]): ReturnType<typeof run> => {
       const accept = `accept:\n${entries.map((one) => `  - { ${one} }\n`).join('')}`;

@@ -5,6 +5,7 @@ import { defaultTopology } from '../../config/project.ts';
 import { lint } from '../../advise/lint-files.ts';
 import {
   hasLintFailed,
+  isLintIncomplete,
   type LintReport,
   lintSnapshot,
   withUnmatchedAcceptances,
@@ -37,7 +38,8 @@ every workload would run elsewhere, and whether the cluster has recovered from t
 holdfast list rules explains every id.
 
 Exit code: 0 without findings, or with notes and accepted findings only; 1 for weaknesses or mistakes; 2 if reading a part of a
-cluster failed, or a relevant file could not be checked; 3 if no subject is known, or one cannot be read. Missing rights do not change it.
+cluster failed, a relevant file could not be checked, or nothing was checked; 3 if no subject is known, or one cannot be read.
+Checks that your account may not run do not change it, as long as others have run.
 
 Examples:
   holdfast lint                                          check the project's lab.yaml, or else reference
@@ -116,7 +118,7 @@ async function lintAction(subjects: readonly string[], flags: LintFlags): Promis
   if (flags.junit !== undefined) writeJunit(flags.junit, renderLintJunit(reports));
   if (reports.some(hasLintFailed)) {
     process.exitCode = EXIT_CODES.fail;
-  } else if (reports.some(({ notChecked, unrelated }) => (running ? notChecked.length > 0 : unrelated))) {
+  } else if (isLintIncomplete(reports)) {
     process.exitCode = EXIT_CODES.inconclusive;
   }
 }

@@ -34,7 +34,7 @@ export function renderLint(reports: readonly LintReport[]): string {
 }
 
 function renderFolderSummary({ ignoredFiles, separateGroups }: LintReport): string {
-  const groups = `The subfolders have different distributions or VIPs, so they were checked as ${separateGroups ?? 0} separate groups.
+  const groups = `The subfolders seem to belong to different clusters, so they were checked as ${separateGroups ?? 0} separate groups.
 To compare the files of several subfolders, name these subfolders.\n`;
   return `${separateGroups ? groups : ''}${ignoredFiles ? `Ignored ${pluralize(ignoredFiles, 'unrelated file')}.\n` : ''}`;
 }

@@ -15,6 +15,7 @@ import { formatNameList, formatRoundedTime, pluralize } from '../../util/text.ts
 import { SLOW_CHECK_THRESHOLD_MS } from '../cluster-facts.ts';
 import { createVrrpLocator } from '../keepalived/places.ts';
 import { defineRuleSet } from '../rule.ts';
+import { instancesBeside } from './neighbours.ts';
 
 export const BALANCER_COVERAGE_RULES = defineRuleSet({
   subject: 'HAProxy and nginx',
@@ -31,11 +32,12 @@ export const CHECK_THROUGH_BALANCER_RULES = defineRuleSet({
   borrows: ['check-asks-other-host'],
   check: (snapshot) => {
     const placeOf = createVrrpLocator(snapshot);
-    const backends = findApiBackends(snapshot.balancers).map(({ backend }) => backend);
+    const backends = findApiBackends(snapshot.balancers);
     return snapshot.vrrp.flatMap((instance) =>
       instance.trackScripts.flatMap((script) =>
         backends
-          .flatMap((backend) => lintImpatientCheck(script, instance, backend))
+          .filter(({ balancer }) => instancesBeside(balancer, snapshot).includes(instance))
+          .flatMap(({ backend }) => lintImpatientCheck(script, instance, backend))
           .slice(0, 1)
           .map((finding) => ({ ...finding, where: placeOf(instance, script) })),
       ),

@@ -4,7 +4,7 @@ import { programOfCommand } from '../../config/keepalived/keepalived-scripts.ts'
 import { type BalancerFile, servesOtherHosts } from '../../domain/balancer.ts';
 import type { LintFinding } from '../../domain/finding.ts';
 import { API_PORT } from '../../domain/ports.ts';
-import { valueIfRead, type KnownClusterFacts } from '../../domain/snapshot.ts';
+import { valueIfRead, type KnownClusterFacts, type Snapshot } from '../../domain/snapshot.ts';
 import type { TrackScript, VrrpInstance } from '../../domain/vrrp.ts';
 import { balancerCheckKind } from '../../model/balancer-checks.ts';
 import { curlCommandsOf } from '../../model/election.ts';
@@ -32,19 +32,31 @@ export const BALANCER_NEIGHBOUR_RULES = defineRuleSet({
     ),
   },
   check: (snapshot) => {
-    const instances = valueIfRead(snapshot.vrrp) ?? [];
-    const scripts = instances.flatMap(({ trackScripts }) => trackScripts);
     const known = clusterFactsOfSnapshot(snapshot);
-    return snapshot.balancers.flatMap((one) => [
-      ...lintUnmonitoredBalancer(one, instances, known, snapshot.access === 'hosts'),
-      ...lintListenAddresses(one, scripts, known),
-    ]);
+    return snapshot.balancers.flatMap((one) => {
+      const instances = instancesBeside(one, snapshot);
+      const scripts = instances.flatMap(({ trackScripts }) => trackScripts);
+      return [
+        ...lintUnmonitoredBalancer(one, instances, known, snapshot.access === 'hosts'),
+        ...lintListenAddresses(one, scripts, known),
+      ];
+    });
   },
 });
 
+/** Returns the keepalived instances on the balancer's host. */
+export function instancesBeside(
+  { file, keepalivedHosts }: BalancerFile,
+  { vrrp, access }: Snapshot,
+): readonly VrrpInstance[] {
+  return (valueIfRead(vrrp) ?? []).filter(({ host }) =>
+    access === 'hosts' ? file.startsWith(`${host}:`) : (keepalivedHosts?.includes(host) ?? true),
+  );
+}
+
 /**
  * Reports a balancer that no check of keepalived looks at, because the VIP would then stay on a host whose balancer is down.
- * @param isRunning whether the file was read from a host, so that only the checks of that host count
+ * @param isRunning whether the file was read from a host
  */
 function lintUnmonitoredBalancer(
   balancer: BalancerFile,
@@ -56,14 +68,13 @@ function lintUnmonitoredBalancer(
   const serving = findApiBackends([balancer]).filter(
     ({ backend: { frontends } }) => frontends.length === 0 || frontends.some(servesOtherHosts),
   );
-  const own = instances.filter(({ host }) => !isRunning || file.startsWith(`${host}:`));
-  const scripts = own.flatMap(({ trackScripts }) => trackScripts);
+  const scripts = instances.flatMap(({ trackScripts }) => trackScripts);
   const checked = {
     program: program === 'nginx' ? ('nginx' as const) : ('haproxy' as const),
     ports,
     isOtherPort: () => true,
   };
-  const checks = [...scripts, ...own.flatMap(({ otherChecks = [] }) => otherChecks)];
+  const checks = [...scripts, ...instances.flatMap(({ otherChecks = [] }) => otherChecks)];
   const isIgnored = checks.every((check) => balancerCheckKind(check, checked) === 'nothing');
   if (serving.length === 0 || scripts.length === 0 || !isIgnored) return [];
   const names = scripts.map(({ name, command, content }) =>

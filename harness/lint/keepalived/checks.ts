@@ -13,6 +13,12 @@ import {
 import { fatalRule, mistakeRule, noteRule, defineRuleSet, weaknessRule } from '../rule.ts';
 import { type VrrpLocator, createVrrpLocator } from './places.ts';
 import { CURL_CLIENT_CERT_HINT, lintScriptRequests, lintCheckedServer } from './requests.ts';
+import {
+  EXIT_INSTEAD_OF_STOP_REMEDY,
+  lintShallowApiserverCheck,
+  lintShallowBalancerChecks,
+  STOP_KEEPALIVED_PATTERN,
+} from './shallow-checks.ts';
 import { lintScriptStart } from './start.ts';
 import { lintIgnoredChecks, lintCheckWeights } from './weights.ts';
 
@@ -70,7 +76,7 @@ export const KEEPALIVED_CHECK_RULES = defineRuleSet({
     ),
     'check-proves-little': weaknessRule(
       'A check only looks for a process or an open port.',
-      'Make the check request /readyz.',
+      'Make the check send a request: for /readyz, or for a page of the load balancer.',
     ),
     'check-notices-late': weaknessRule(
       'A check needs more than 15 s to notice a failure.',
@@ -95,9 +101,6 @@ export const KEEPALIVED_CHECK_RULES = defineRuleSet({
 
 type UnlocatedScriptFinding = Omit<LintFinding, 'where'>;
 
-const STOP_KEEPALIVED_PATTERN = /(stop|kill\w*)( +-\w+)* +keepalived|keepalived +stop/;
-const EXIT_INSTEAD_OF_STOP_REMEDY =
-  'exit with 1 instead of stopping keepalived, with a weight that moves the VIP';
 const HEALTH_PATH_PATTERN = /\/(healthz|livez|readyz)\b/;
 
 export function lintKeepalivedChecks(
@@ -108,6 +111,7 @@ export function lintKeepalivedChecks(
   return [
     ...instances.flatMap((instance) => [
       ...lintIgnoredChecks(instance, placeOf(instance)),
+      ...lintShallowBalancerChecks(instance, placeOf, known),
       ...instance.trackScripts.flatMap((script) =>
         [...lintTrackScript(script, instance, known), ...lintCheckedServer(script, instance, instances)].map(
           (one) => ({
@@ -134,7 +138,7 @@ function lintTrackScript(
     ...lintScriptStart(script),
     ...lintShellSyntax(script),
     ...lintScriptRequests(script, known),
-    ...lintShallowCheck(script, known),
+    ...lintShallowApiserverCheck(script, known),
     ...lintDetectionTime(script),
     ...lintScriptControlFlow(script, instance),
   ];
@@ -197,34 +201,6 @@ function lintCurlTimeout(
       what: `vrrp_script ${name} sets no timeout for curl, and its timeout in keepalived (${timeoutS} s) is not shorter than its interval (${intervalS} s)`,
       consequence: `an apiserver that hangs is detected up to ${timeoutS} s later than one that is down`,
       remedy: 'add -m 1 to curl, or set a timeout below the interval',
-    },
-  ];
-}
-
-/**
- * Reports scripts that only look for a process or an open port. An open port is only a note, because a load balancer may listen there, and
- * it needs no deeper check.
- */
-function lintShallowCheck(
-  { name, command, content = '' }: TrackScript,
-  known: KnownClusterFacts,
-): UnlocatedScriptFinding[] {
-  const text = `${name}\n${command}\n${content}`.replaceAll(/^[ \t]*#.*/gm, '');
-  if (/curl|wget|kubectl|healthz|readyz|livez|haproxy|nginx/i.test(text)) return [];
-  const isProcess = /\b(ps|pgrep|pidof|killall|pkill|systemctl)\b.*apiserver/.test(text);
-  if (!isProcess && !/\b(ss|netstat|lsof|nc|ncat|nmap|dev\/tcp)\b.*\b6443\b/.test(text)) return [];
-  const remedy = `${isProcess ? '' : 'if an apiserver listens there, '}let it run curl -fsk -m 1 https://127.0.0.1:6443/readyz, or with the address and port of that apiserver`;
-  return [
-    {
-      id: 'check-proves-little',
-      severity: isProcess ? 'weakness' : 'note',
-      what: `vrrp_script ${name} only looks for ${isProcess ? "the apiserver's process" : 'an open port'}`,
-      consequence: 'an apiserver that hangs or has lost etcd keeps the VIP',
-      remedy: withClientCertificateAdvice(
-        STOP_KEEPALIVED_PATTERN.test(text) ? `${remedy}, and ${EXIT_INSTEAD_OF_STOP_REMEDY}` : remedy,
-        CURL_CLIENT_CERT_HINT,
-        known,
-      ),
     },
   ];
 }

@@ -71,7 +71,7 @@ describe('a keepalived.conf', () => {
     [
       'with a process as check',
       `vrrp_track_process lb {\n process haproxy\n}\n${instance('track_process {\n lb\n }')}`,
-      [],
+      ['note check-proves-little'],
     ],
     [
       'with an unknown option after the check',

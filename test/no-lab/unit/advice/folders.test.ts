@@ -26,7 +26,7 @@ test.each([
   ['one-address-thrice', 'mistake balancer-same-server'],
   ['only-holder-checked', 'weakness check-only-on-holder'],
   ['any-answer-passes', 'mistake check-ignores-errors'],
-  ['check-stops-keepalived', 'note check-stops-keepalived'],
+  ['check-stops-keepalived', 'note check-proves-little', 'note check-stops-keepalived'],
   ['nginx', 'weakness balancer-cuts-idle'],
   ['keepalived-and-nginx', 'weakness no-check'],
   ['kubeadm-one-address', 'mistake apiserver-address'],
