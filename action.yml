@@ -116,12 +116,21 @@ runs:
         HOLDFAST_KUBERNETES: ${{ inputs.kubernetes }}
         HAS_BASE: ${{ inputs.base }}
         BASE: ${{ github.event.pull_request.base.sha }}
+        PULL_REQUEST_HEAD: ${{ github.event.pull_request.head.sha }}
         ARGUMENTS: ${{ inputs.scenarios }} ${{ inputs.arguments }}
       run: |
         if [ "$HAS_BASE" = true ] && [ -n "$BASE" ]; then
-          # A shallow clone lacks the base. If it cannot be fetched and the run needs it, holdfast says so.
-          git cat-file -e "$BASE" 2> /dev/null || git fetch --quiet --depth 1 origin "$BASE" || true
-          export HOLDFAST_PULL_REQUEST_BASE=$BASE
+          # The event's base can be older than the first parent of the merge commit. Only the raw format has the parents in a shallow clone.
+          base=$(git log --first-parent --format=raw -n 20 2> /dev/null | grep -B 1 -x "parent $PULL_REQUEST_HEAD" | sed -n '1s/^parent //p') || true
+          if [ -z "$base" ]; then
+            # The job has checked out the branch itself, so the base is where that branch began.
+            history=; [ "$(git rev-parse --is-shallow-repository 2> /dev/null)" != true ] || history=--unshallow
+            git merge-base HEAD "$BASE" > /dev/null 2>&1 || git fetch --quiet --no-recurse-submodules $history origin "$BASE" "$PULL_REQUEST_HEAD" || true
+            base=$(git merge-base HEAD "$BASE" 2> /dev/null) || base=$BASE...HEAD
+          fi
+          # If the base cannot be fetched and the run needs it, holdfast refuses.
+          git cat-file -e "$base" 2> /dev/null || git fetch --quiet --no-recurse-submodules --depth 1 origin "$base" || true
+          export HOLDFAST_PULL_REQUEST_BASE=$base
         fi
         [ ! -f "$IMAGES" ] || sudo docker load --quiet --input "$IMAGES"
         # If this run ends before it has a report, that of an earlier run must not be taken for it.
@@ -141,6 +150,8 @@ runs:
         KEY_PREFIX: ${{ steps.prepare.outputs.images }}
         RESTORED_KEY: ${{ steps.images.outputs.cache-matched-key }}
       run: |
+        # Git LFS or a partial clone may have downloaded files of the base as root.
+        ! repository=$(git rev-parse --git-common-dir 2> /dev/null) || sudo chown --recursive --from root "$(id -u)" "$repository"
         [ -d holdfast-reports ] || exit 0
         sudo chown --recursive "$(id -u)" holdfast-reports
         latest=$(readlink holdfast-reports/latest) || exit 0
@@ -150,8 +161,8 @@ runs:
         sudo docker version > /dev/null 2>&1 || exit 0
         # Docker lists the newest image of each name first. A tag is a digest of all that went into the image, such as the release.
         tags=$(sudo docker image ls --filter label=holdfast --filter dangling=false --format '{{.Repository}}:{{.Tag}}' |
-          awk -F : '$1 != "holdfast/saved-host" && !seen[$1]++' | sort)
-        # holdfast lists the disks of its lab only if they may be cached.
+          awk -F : '$1 !~ /^holdfast\/(saved|your)-host$/ && !seen[$1]++' | sort)
+        # Saved disks and the image of the key `image` contain files of the checkout. holdfast lists the disks only if they may be cached.
         saved=holdfast-reports/latest/hosts/saved-disks.txt
         [ ! -f $saved ] || ! xargs sudo docker image inspect < $saved > /dev/null 2>&1 || tags="$tags $(cat $saved)"
         key=$KEY_PREFIX$(sha256sum <<< "$tags" | cut -c 1-16)

@@ -53,11 +53,14 @@ spec:
     - case ${DOCKER_HOST:-} in tcp://docker:*) unset DOCKER_HOST DOCKER_TLS_VERIFY DOCKER_CERT_PATH ;; esac
     # If this run ends before it has a report, that of an earlier run must not be taken for it.
     - rm -f holdfast-reports/latest
-    # A shallow clone lacks the base. If it cannot be fetched and the run needs it, holdfast says so.
+    # The base is the first parent of a merged result, or else where the branch began. If it cannot be fetched and the run needs it,
+    # holdfast refuses. Only the raw format has the parents in a shallow clone.
     - |
       base=${CI_MERGE_REQUEST_TARGET_BRANCH_SHA:-${CI_MERGE_REQUEST_DIFF_BASE_SHA:-}}
       if [ "$[[ inputs.base ]]" = true ] && [ -n "$base" ]; then
-        git cat-file -e "$base" 2> /dev/null || git fetch --quiet --depth 1 origin "$base" || true
+        parent=$(git log --first-parent --format=raw -n 20 2> /dev/null | grep -B 1 -x "parent ${CI_MERGE_REQUEST_SOURCE_BRANCH_SHA:-}" | sed -n '1s/^parent //p') || true
+        base=${parent:-$base}
+        git cat-file -e "$base" 2> /dev/null || git fetch --quiet --no-recurse-submodules --depth 1 origin "$base" || true
         export HOLDFAST_PULL_REQUEST_BASE=$base
       fi
     # Understands quotes, and runs nothing that the inputs contain.

@@ -126,7 +126,12 @@ export function parseTopology(
     open: layout,
     expected: { endpoint, distribution },
   };
-  const designed = withUserDesign(withPlaceholderVip(planned, layout), keys, { file, folder, text });
+  const designed = withUserDesign(withPlaceholderVip(planned, layout), keys, {
+    file,
+    folder,
+    name: basename(fileName),
+    text,
+  });
   // An endpoint on the loopback needs a balancer, whose file may have been passed with the topology.
   const balancer = designed.balancer ?? (hasLoopbackEndpoint(designed) ? balancerBeside : undefined);
   const topology = describePlan({ ...designed, ...(balancer && { balancer }) });

@@ -1,6 +1,6 @@
 // Reads the user's commands, such as those of the key `provision`. It runs none of them.
 import { createHash, type Hash } from 'node:crypto';
-import { closeSync, lstatSync, openSync, readlinkSync, readSync } from 'node:fs';
+import { closeSync, constants, lstatSync, openSync, readlinkSync, readSync } from 'node:fs';
 import type { ProvisionCommand, ProvisionPlan } from '../../domain/topology/provision.ts';
 import type { TopologyProblem } from '../../domain/topology/rules.ts';
 import type { Topology } from '../../domain/topology/topology.ts';
@@ -24,8 +24,12 @@ export type WrittenCommand =
       readonly timeout?: string;
     };
 
-const VARIABLE_NAME_PATTERN = /^[A-Z_][A-Z\d_]*$/;
 const MAX_COPY_MIB = 2048;
+/** The lab's copy keeps the type of a file, and these of its permissions. */
+const COPIED_MODE_BITS = constants.S_IFMT | 0o755;
+
+/** Any other entry of `with` is a path. */
+export const isVariableName = (name: string): boolean => /^[A-Z_][A-Z\d_]*$/.test(name);
 
 /**
  * @param secret the files whose content is left out
@@ -47,7 +51,7 @@ export function digestOfFiles(
       throw new UsageError(
         `found more than ${MAX_COPY_MIB} MiB beside this file; list what the commands do not need in .gitignore`,
       );
-    hash.update(`\0${name} ${status.mode & 0o100}\0`);
+    hash.update(`\0${name} ${status.mode & COPIED_MODE_BITS}\0`);
     if (secretNames.has(name)) continue;
     if (status.isSymbolicLink()) hash.update(readlinkSync(path));
     else hashFile(hash, path, piece);
@@ -89,7 +93,7 @@ export function readCommands(
   const problems: TopologyProblem[] = [];
   const commands = written.map((one, index): ProvisionCommand => {
     const { run, hosts, with: named = [], timeout = '' } = typeof one === 'string' ? { run: one } : one;
-    const paths = named.filter((name) => !VARIABLE_NAME_PATTERN.test(name));
+    const paths = named.filter((name) => !isVariableName(name));
     for (const path of paths) attempt(problems, [index, 'with'], () => listNamedPath(folder, path));
     const selected = hosts
       ?.split(',')
@@ -109,7 +113,7 @@ export function readCommands(
 export function readProvision(
   topology: Pick<Topology, 'hosts'>,
   written: readonly WrittenCommand[],
-  { folder, text }: { readonly folder: string; readonly text: string },
+  { folder, name, text }: { readonly folder: string; readonly name: string; readonly text: string },
 ): { readonly provision?: ProvisionPlan; readonly problems: readonly TopologyProblem[] } {
   const { commands, problems: found } = readCommands(topology, written, folder);
   const problems: TopologyProblem[] = found.map((one) => ({ ...one, path: ['provision', ...one.path] }));
@@ -118,7 +122,7 @@ export function readProvision(
     // Journals have this digest, and are published.
     digestOfFiles(filesOfProvision({ folder, commands }), text, listNamedPaths({ folder, commands })),
   ]);
-  return { ...(digest !== undefined && { provision: { folder, commands, digest } }), problems };
+  return { ...(digest !== undefined && { provision: { folder, file: name, commands, digest } }), problems };
 }
 
 /** Returns a warning for each file that a command names, but that the lab will not get. */

@@ -1,10 +1,10 @@
 // Lists the files of the user's repository that a lab gets.
-import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdtempSync, readdirSync, readlinkSync, realpathSync, rmSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import type { ProvisionPlan } from '../../domain/topology/provision.ts';
 import { EnvironmentError, UsageError } from '../../util/errors.ts';
+import { git } from './git.ts';
 
 export interface RepositoryFile {
   /** The absolute path on this machine. */
@@ -21,18 +21,8 @@ const IGNORED_PATH_PATTERN =
 /** A link to such a path means the file of the machine on which it is used, as in a virtual environment of Python. */
 const SYSTEM_PATH_PATTERN = /^\/(usr|s?bin|lib\w*|etc|dev|proc|run)\//;
 
-const isInside = (folder: string, path: string): boolean => !/^\.\.(\/|$)/.test(relative(folder, path));
-
-/** Returns the output, or undefined if Git has failed. */
-export function git(folder: string, ...words: readonly string[]): string | undefined {
-  const settings = ['-c', 'safe.directory=*', '-c', 'core.fsmonitor=false'];
-  const { status, stdout } = spawnSync('git', [...settings, ...words], {
-    cwd: folder,
-    encoding: 'utf8',
-    maxBuffer: 2 ** 28,
-  });
-  return status === 0 ? stdout : undefined;
-}
+export const isInside = (folder: string, path: string): boolean =>
+  !/^\.\.(\/|$)/.test(relative(folder, path));
 
 /** Git also applies the files .gitignore of a folder that is in no repository, or that an enclosing repository ignores as a whole. */
 function namesKeptByGit(folder: string): readonly string[] | undefined {

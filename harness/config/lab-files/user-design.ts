@@ -46,7 +46,12 @@ export function withCommonHostKeys<Keys extends CommonHostKeys>(keys: Keys): Wit
 export function withUserDesign(
   planned: Topology,
   keys: UserDesignKeys,
-  source: { readonly file: LocatedYaml; readonly folder: string; readonly text: string },
+  source: {
+    readonly file: LocatedYaml;
+    readonly folder: string;
+    readonly name: string;
+    readonly text: string;
+  },
 ): Topology {
   const { file, folder } = source;
   const { userFiles, problems: ofFiles } = readUserFiles(planned, keys, folder);

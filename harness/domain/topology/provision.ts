@@ -17,6 +17,8 @@ export interface ProvisionCommand {
 export interface ProvisionPlan {
   /** The absolute path of the folder of which the lab gets a copy. */
   readonly folder: string;
+  /** The name of the topology's file in that folder. Earlier versions did not record it. */
+  readonly file?: string;
   readonly commands: readonly ProvisionCommand[];
   /** A digest of the topology, and of the files that the commands get. It leaves out the content of those under `with`. */
   readonly digest: string;

@@ -94,13 +94,42 @@ export async function copyFiles(
   await control.run(['sh', '-c', script], { stdin: packFiles(files), signal, timeoutMs: 600_000 });
 }
 
+/** Returns the path of a file's copy, relative to the shared folder. */
+function pathInLab({ name }: RepositoryFile): string {
+  return name.startsWith('~/') ? `home/${name.slice(2)}` : `repository/${name}`;
+}
+
+/** For a/b/c, these are a and a/b. */
+function foldersAbove(path: string): readonly string[] {
+  return [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
+}
+
+/**
+ * Removes the files and folders that a checkout of the present revision lacks from the lab's copy. What the commands have written into
+ * other folders, such as credentials, stays.
+ */
+export async function removeDeletedFiles(
+  host: Pick<Host, 'run'>,
+  { before, now }: Readonly<Record<'before' | 'now', readonly RepositoryFile[]>>,
+  signal: AbortSignal,
+): Promise<void> {
+  const files = new Set(now.map(pathInLab));
+  const folders = new Set(['repository', ...[...files].flatMap(foldersAbove)]);
+  const deleted = before
+    .map(pathInLab)
+    .filter((path) => !files.has(path))
+    .map((path) => foldersAbove(path).find((folder) => !folders.has(folder)) ?? path);
+  const stdin = [...new Set(deleted)].map((path) => `${path}\0`).join('');
+  await host.run(['sh', '-c', `cd ${SHARED_FOLDER} && xargs -0 rm -rf --`], { stdin, signal });
+}
+
 function packFiles(files: readonly RepositoryFile[]): Readable {
   const archive = pack();
   const fill = async (): Promise<void> => {
-    for (const { path, name } of files) {
+    for (const file of files) {
+      const { path } = file;
       const status = lstatSync(path);
-      const inLab = name.startsWith('~/') ? `home/${name.slice(2)}` : `repository/${name}`;
-      const header = { name: inLab, mode: status.mode & 0o755, uid: 0, gid: 0 };
+      const header = { name: pathInLab(file), mode: status.mode & 0o755, uid: 0, gid: 0 };
       if (status.isSymbolicLink())
         archive.entry({ ...header, type: 'symlink', linkname: readlinkSync(path) });
       else await pipeline(createReadStream(path), archive.entry({ ...header, size: status.size }));

@@ -1,10 +1,11 @@
 // `run --base`: builds the lab from an earlier revision, so that the working tree can be applied to it.
-import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join, relative } from 'node:path';
+import { basename, join } from 'node:path';
+import { checkOutBase, requireLfsContent } from '../../config/lab-files/base-checkout.ts';
 import { withPlaceholderVip } from '../../config/lab-files/placeholders.ts';
-import { filesOfProvision, listNamedPaths } from '../../config/lab-files/repository.ts';
-import { checkOutRevision, findRevision, type Base } from '../../config/lab-files/revision.ts';
+import { filesOfProvision } from '../../config/lab-files/repository.ts';
+import { findRevision, type Base } from '../../config/lab-files/revision.ts';
 import { loadTopology } from '../../config/read-topology.ts';
 import { networkContains } from '../../domain/topology/addresses.ts';
 import {
@@ -16,9 +17,10 @@ import {
 import type { NewCluster, NewClusterOptions } from '../../lab/build/make-cluster.ts';
 import { labFolder, makeLabFolder } from '../../lab/providers/lab-folder.ts';
 import { requireVariables } from '../../lab/provision/commands.ts';
-import { REPOSITORY_FOLDER } from '../../lab/provision/prepare.ts';
+import { removeDeletedFiles } from '../../lab/provision/prepare.ts';
 import { APPLY_COMMIT } from '../../scenario/files.ts';
 import { UsageError } from '../../util/errors.ts';
+import { omit } from '../../util/omit.ts';
 import type { ResolvedRunRequest } from '../options/complete-request.ts';
 
 /** The CI jobs set this in every pull request. Unlike the flag, it does not insist on a run that has nothing to apply. */
@@ -54,6 +56,8 @@ export function withBase(request: ResolvedRunRequest, note: (text: string) => vo
     const former = loadBase(base, folder);
     if (!former.provision)
       return withoutBase(`${name}:${base.file} has no key provision, so there is no installer to build it`);
+    requireLfsContent(plan, 'the working tree');
+    requireLfsContent(former.provision, name);
     requireVariables(former.provision.commands);
     planLabOfBase(name, former, topology);
   } finally {
@@ -98,7 +102,9 @@ export function planLabOfBase(base: string, former: Topology, wanted: DescribedT
   const names = { ...wanted.observer.names, ...former.observer.names };
   // Without additions, this is the topology of a plain run of the base, whose saved lab then fits.
   const planned = {
-    ...former,
+    // The hosts of both revisions have the working tree's image.
+    ...omit(former, 'image'),
+    ...(wanted.image && { image: wanted.image }),
     network,
     observer: { ...observer, ...(Object.keys(names).length > 0 && { names }) },
     kubernetesVersion: wanted.cluster.kubernetesVersion,
@@ -108,17 +114,12 @@ export function planLabOfBase(base: string, former: Topology, wanted: DescribedT
   return describePlan(withPlaceholderVip(planned, former.provision?.open));
 }
 
-/** The base gets the working tree's topology if it has none, and the files of `with`, which Git may ignore. */
-function loadBase({ plan, file, name, ...revision }: Base, checkout: string): Topology {
-  checkOutRevision(revision, checkout);
-  const folder = join(checkout, relative(revision.root, realpathSync(plan.folder)));
-  for (const one of [{ path: join(plan.folder, file), name: file }, ...listNamedPaths(plan)])
-    if (!one.name.startsWith('~/') && !existsSync(join(folder, one.name)))
-      cpSync(one.path, join(folder, one.name));
+function loadBase(base: Base, checkout: string): Topology {
+  const file = checkOutBase(base, checkout);
   try {
-    return loadTopology(join(folder, file), 'lab').topology;
+    return loadTopology(file, 'lab').topology;
   } catch (thrown) {
-    throw blamingBase(name, thrown, checkout);
+    throw blamingBase(base.name, thrown, checkout);
   }
 }
 
@@ -152,11 +153,8 @@ export async function makeLabOfBase(
       throw blamingBase(base.name, thrown, checkout);
     },
   );
-  // What the commands themselves have written, such as credentials, stays in the lab's copy.
-  const kept = new Set(filesOfProvision(base.plan).map(({ name }) => name));
-  const deleted = filesOfProvision(former.provision ?? base.plan).filter(({ name }) => !kept.has(name));
-  const stdin = deleted.map(({ name }) => `${name}\0`).join('');
-  await lab.hosts[0]?.run(['sh', '-c', `cd ${REPOSITORY_FOLDER} && xargs -0 rm -f --`], { stdin, signal });
+  const files = { before: filesOfProvision(former.provision ?? base.plan), now: filesOfProvision(base.plan) };
+  if (lab.hosts[0]) await removeDeletedFiles(lab.hosts[0], files, signal);
   const built = requireDescribedTopology(lab.descriptor.topology);
   const provision = { ...base.plan, ...(built.provision?.outcome && { outcome: built.provision.outcome }) };
   return {

@@ -67,7 +67,7 @@ async function runSteps(cwd: string, chosen: Readonly<Record<string, string>>): 
   const fill = (text: string): string =>
     withInputs(
       text,
-      /\$\{\{ (?:inputs|runner|github\.event\.pull_request\.base|steps\.\w+\.outputs)\.([\w-]+) \}\}/g,
+      /\$\{\{ (?:inputs|runner|github\.event\.pull_request\.\w+|steps\.\w+\.outputs)\.([\w-]+) \}\}/g,
       action.inputs,
       {
         'cache-matched-key': '',
@@ -131,7 +131,9 @@ test('the images are cached again only when they change, also if no input names 
   const disk = 'holdfast/saved-host:of-the-test';
   execFileSync('docker', ['tag', tag, disk]);
   onTestFinished(() => void execFileSync('docker', ['rmi', disk]));
-  expect(await savedKey(first), 'a disk that may have secrets').toBeUndefined();
+  execFileSync('docker', ['tag', tag, 'holdfast/your-host:of-the-test']);
+  onTestFinished(() => void execFileSync('docker', ['rmi', 'holdfast/your-host:of-the-test']));
+  expect(await savedKey(first), 'images that may have secrets').toBeUndefined();
   const list = join(cwd, 'holdfast-reports', LATEST, 'hosts/saved-disks.txt');
   mkdirSync(dirname(list));
   writeFileSync(list, `${disk}\n`);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
+import { makeRepositories } from '../../support/git-repositories.ts';
 import { ROOT } from '../../support/manual.ts';
 
 const LAB = `vip: 10.1.0.10
@@ -35,7 +36,7 @@ function bash(cwd: string, script: string): string {
     GITHUB_OUTPUT: '/dev/null',
     ARGUMENTS: '--dry-run',
   };
-  const { status, stdout } = spawnSync('bash', ['-ec', `exec 2>&1\n${script}`], {
+  const { status, stdout } = spawnSync('bash', ['-eo', 'pipefail', '-c', `exec 2>&1\n${script}`], {
     cwd,
     env,
     encoding: 'utf8',
@@ -57,3 +58,30 @@ test.each(Object.entries(JOBS))('the job of %s fetches and passes its base', (_,
   expect(run(job(base, false))).not.toContain('apply-commit');
   expect(run(job(base, true))).toMatch(new RegExp(`commit ${base.slice(0, 12)}.*apply-commit`, 's'));
 });
+
+/** The event has the commit `old`. The target branch has moved on to `tip`, with which the service has merged the branch `topic`. */
+const PULL_REQUEST = `new origin; cat > lab.yaml <<< '${LAB}'; commit; git tag fork; touch old; commit; git tag old; touch tip; commit; git tag tip
+git checkout -qb topic fork; touch topic; commit; git checkout -qb merged tip; git merge -q --no-edit topic
+git checkout -qb updated topic; git merge -q --no-edit old`;
+const EVENTS = {
+  GitHub: (head: string) => `PULL_REQUEST_HEAD=${head}\n${JOBS.GitHub('$old', true)}`,
+  GitLab: (head: string) =>
+    `CI_MERGE_REQUEST_SOURCE_BRANCH_SHA=${head} CI_MERGE_REQUEST_TARGET_BRANCH_SHA=$old\n${JOBS.GitLab('$old', true)}`,
+};
+
+test.each([
+  ['GitHub', 'merged', 'topic', 'tip'],
+  ['GitLab', 'merged', 'topic', 'tip'],
+  ['GitHub', 'topic', 'topic', 'fork'],
+  ['GitHub', 'updated', 'updated', 'old'],
+] as const)(
+  '%s, with a checkout of %s for the branch %s, has the base %s',
+  (service, checkout, head, base) => {
+    const root = makeRepositories(
+      `${PULL_REQUEST}; git clone -q --depth 1 -b ${checkout} file://$PWD ../clone`,
+    );
+    const commitOf = (name: string): string => bash(join(root, 'origin'), `git rev-parse ${name}`).trim();
+    const script = `${STAND_INS}\nold=${commitOf('old')}\n${EVENTS[service](commitOf(head))}`;
+    expect(bash(join(root, 'clone'), script)).toContain(`commit ${commitOf(base).slice(0, 12)}`);
+  },
+);
