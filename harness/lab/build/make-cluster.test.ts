@@ -8,12 +8,16 @@ import { loadTopology } from '../../config/read-topology.ts';
 import type { Provider, Testbed } from '../../hosts/provider.ts';
 import { silentProgress } from '../../util/progress.ts';
 import type { StepDuration } from '../../util/steps.ts';
-import { restoreOrCreateCluster, type NewCluster, type CachedClusterOptions } from './make-cluster.ts';
+import {
+  digestOfFolders,
+  restoreOrCreateCluster,
+  type NewCluster,
+  type CachedClusterOptions,
+} from './make-cluster.ts';
 
 const logFolder = mkdtempSync(join(tmpdir(), 'holdfast-make-cluster-'));
 afterAll(() => rmSync(logFolder, { recursive: true }));
 const { topology } = loadTopology();
-const DISKS = `test 1 ${JSON.stringify(topology)}`;
 
 interface Attempt {
   readonly made: Promise<NewCluster>;
@@ -49,10 +53,9 @@ function attempt(
   };
   const { signal } = new AbortController();
   const options = { provider, topology, runId: 'lab', progress: silentProgress, signal, logFolder };
-  const dependsOn = (): Promise<string> => Promise.resolve('1');
   const create = async (lab: Testbed): Promise<NewCluster> => ({ lab, steps: await build() });
   return {
-    made: restoreOrCreateCluster({ options, name: 'test', dependsOn, create, ...(restore && { restore }) }),
+    made: restoreOrCreateCluster({ options, name: 'test', inputs: '1', create, ...(restore && { restore }) }),
     labs,
     saved,
   };
@@ -61,8 +64,8 @@ function attempt(
 test('saved disks that cannot be used are replaced', async () => {
   const { made, labs, saved } = attempt(true, () => Promise.resolve([{ name: 'created', ms: 1 }]));
   expect((await made).steps.map(({ name }) => name)).toEqual(['hosts booted', 'created']);
-  expect(labs).toEqual([DISKS, undefined]);
-  expect(saved).toEqual([DISKS]);
+  expect(labs).toEqual([expect.any(String), undefined]);
+  expect(saved).toEqual([labs[0]]);
 });
 
 test('a lab that has booted is not saved again, also if it is described anew', async () => {
@@ -75,8 +78,14 @@ test('a lab that has booted is not saved again, also if it is described anew', a
   expect(saved).toEqual([]);
 });
 
+test('the key of any disks covers all of holdfast, such as the module that writes haproxy.cfg', async () => {
+  const { made, saved } = attempt(false, () => Promise.resolve([]));
+  await made;
+  expect(saved).toEqual([expect.stringContaining(await digestOfFolders('harness', 'fixtures'))]);
+});
+
 test('a creation that fails is not repeated', async () => {
   const { made, labs, saved } = attempt(false, () => Promise.reject(new Error('a file is missing')));
   await expect(made).rejects.toThrow('cluster creation failed');
-  expect([labs, saved]).toEqual([[DISKS], []]);
+  expect([labs, saved]).toEqual([[expect.any(String)], []]);
 });

@@ -7,6 +7,7 @@ import type { LabFacts } from '../../cluster/survey/known-cluster.ts';
 import type { HostRequirements, Testbed, Provider, ProvisionOptions } from '../../hosts/provider.ts';
 import type { DescribedTopology } from '../../domain/topology/topology.ts';
 import { asError, HoldfastError, UsageError } from '../../util/errors.ts';
+import { omit } from '../../util/omit.ts';
 import { type ProgressListener, trackTask } from '../../util/progress.ts';
 import { type StepDuration, StepError } from '../../util/steps.ts';
 import { GatewayEndedError } from '../gateway/start.ts';
@@ -68,14 +69,7 @@ export async function makeCluster(
   return restoreOrCreateCluster({
     options: { ...options, needs },
     name: profile.name,
-    // The hash covers every program and manifest that the creation steps write to the hosts.
-    dependsOn: async () => {
-      const content = await digestOfFolders('harness/lab/build', 'fixtures/manifests', 'fixtures/guard');
-      const { endpointImage } = options;
-      return endpointImage
-        ? `${content} ${createHash('sha256').update(endpointImage).digest('hex')}`
-        : content;
-    },
+    inputs: JSON.stringify(omit(profile, 'reason')),
     create: async (lab) => ({ lab, steps: await createCluster(lab, profile, options) }),
   });
 }
@@ -88,8 +82,8 @@ export interface CachedClusterOptions {
   readonly options: NewClusterOptions & Pick<ProvisionOptions, 'needs'>;
   /** The name of the build, which is recorded with the cluster. */
   readonly name: string;
-  /** Returns a hash of all inputs of the cluster except its hosts and topology. Saved disks are reused only if the hash is the same. */
-  readonly dependsOn: () => Promise<string>;
+  /** What goes into the disks besides holdfast itself and the options. Saved disks are reused only if all of these are the same. */
+  readonly inputs: string;
   readonly create: BuildOnHosts;
   /** For a cluster that needs more than its disks. */
   readonly restore?: BuildOnHosts;
@@ -99,7 +93,7 @@ export interface CachedClusterOptions {
 
 /** Boots the hosts from the saved disks of an identical cluster. If there are no such disks, it creates the cluster and saves its disks. */
 export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Promise<NewCluster> {
-  const { name, dependsOn, create, options } = cluster;
+  const { name, create, options } = cluster;
   const { save = (saveDisks, lab) => saveDisks(lab).then(() => undefined) } = cluster;
   const {
     restore = async (lab): Promise<NewCluster> => ({ lab, steps: await restoreCluster(lab, options) }),
@@ -107,7 +101,7 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
   const { provider, topology, progress, signal, sequential = false, fresh = sequential } = options;
   // holdfast lays the files of the key `files` over hosts that run already, so their cluster need not survive a boot.
   const isSaved = provider.save && !fresh && (topology.provision ?? !topology.userFiles);
-  const disks = isSaved ? `${name} ${await dependsOn()} ${withoutFolder(topology)}` : undefined;
+  const disks = isSaved ? await keyOfDisks(cluster) : undefined;
   let isNew = false as boolean;
   const make = (savedAs?: string): Promise<NewCluster> =>
     createOnNewHosts({ ...options, savedAs }, async (lab) => {
@@ -129,6 +123,21 @@ export async function restoreOrCreateCluster(cluster: CachedClusterOptions): Pro
   const facts = await saved.catch(() => undefined);
   signal.throwIfAborted();
   return { ...made, facts };
+}
+
+/** The provider adds the images of the hosts. */
+async function keyOfDisks({ name, inputs, options }: CachedClusterOptions): Promise<string> {
+  const { topology, endpointImage, userPods } = options;
+  return JSON.stringify([
+    name,
+    inputs,
+    // Any module can contribute to a file on the hosts, and a saved lab also has the findings of the rules.
+    await digestOfFolders('harness', 'fixtures'),
+    // The place of the Dockerfile differs between a base and a plain run of that revision.
+    withoutFolder(omit(topology, 'image')),
+    endpointImage && createHash('sha256').update(endpointImage).digest('hex'),
+    userPods?.images.map(({ version }) => version),
+  ]);
 }
 
 /** The same files build the same lab in any folder, such as the checkout of a base. */

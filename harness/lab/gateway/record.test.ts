@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeMissedDownloads, type DownloadRecord } from './record.ts';
+import { asSaved, describeMissedDownloads, type DownloadRecord } from './record.ts';
 
 const refused = (url: string): DownloadRecord => ({
   url,
@@ -26,4 +26,11 @@ test('a download that succeeded at a later try is not missed', () => {
   expect(describeMissedDownloads([failed, { url: failed.url, outcome: 'downloaded', sha256: 'a' }])).toEqual(
     [],
   );
+});
+
+test('a saved lab claims no download, and keeps what its build has missed', () => {
+  const file = { url: 'https://a.test/', sha256: 'a' };
+  const received = (['downloaded', 'cached', 'old'] as const).map((outcome) => asSaved({ ...file, outcome }));
+  expect(received.map(({ outcome }) => outcome)).toEqual(['saved', 'saved', 'saved']);
+  expect(asSaved(refused(file.url))).toEqual(refused(file.url));
 });

@@ -7,8 +7,11 @@ import { labFolder } from '../providers/lab-folder.ts';
 export interface DownloadRecord {
   /** The address, without its query. */
   readonly url: string;
-  /** An `old` file is from the cache, because its site was away. A download is `abandoned` if its client stopped reading. */
-  readonly outcome: 'downloaded' | 'cached' | 'old' | 'abandoned' | 'refused' | 'failed';
+  /**
+   * An `old` file is from the cache, because its site was away. A download is `abandoned` if its client stopped reading. A `saved` file came
+   * with the lab's saved disks.
+   */
+  readonly outcome: 'downloaded' | 'cached' | 'old' | 'saved' | 'abandoned' | 'refused' | 'failed';
   readonly status?: number;
   readonly sha256?: string;
   readonly bytes?: number;
@@ -28,6 +31,11 @@ export function readDownloads(runId: string): readonly DownloadRecord[] {
   // The last line may still be incomplete.
   const lines = existsSync(path) ? readFileSync(path, 'utf8').split('\n').slice(0, -1) : [];
   return lines.map((line) => JSON.parse(line) as DownloadRecord);
+}
+
+/** Returns the record for a lab that boots from the disks of this one, and so downloads nothing itself. */
+export function asSaved(record: DownloadRecord): DownloadRecord {
+  return record.sha256 === undefined ? record : { ...record, outcome: 'saved' };
 }
 
 /** Copies the record into the folder of a run's logs, unless it is empty. */

@@ -1,6 +1,7 @@
 // Builds a lab with the user's own commands: runs them, asks the hosts what they have built, and adds only what the topology asks for.
 import { join } from 'node:path';
 import { surveyCluster } from '../../cluster/survey/survey.ts';
+import { digestOfFiles } from '../../config/lab-files/commands.ts';
 import { filesOfProvision } from '../../config/lab-files/repository.ts';
 import { requireAllowedSupplies } from '../../config/lab-files/supplies.ts';
 import { hostsOfLab } from '../../domain/description.ts';
@@ -17,7 +18,7 @@ import { runSteps, StepError, type StepDuration } from '../../util/steps.ts';
 import { copyImage, findMissingImages } from '../application/copy-images.ts';
 import { type ClusterCreationContext, firstMaster, runOnEachHost } from '../build/context.ts';
 import { creationContext } from '../build/create.ts';
-import { digestOfFolders, type NewCluster, restoreOrCreateCluster } from '../build/make-cluster.ts';
+import { type NewCluster, restoreOrCreateCluster } from '../build/make-cluster.ts';
 import { writeCreationMarker } from '../build/marker.ts';
 import { startGuards } from '../build/steps/guard.ts';
 import { installPodNetwork, linkKubeconfigs } from '../build/steps/hosts.ts';
@@ -37,6 +38,7 @@ import { ensureGateway, GatewayEndedError, requireGateway } from '../gateway/sta
 import { LOGAPI_IMAGES } from '../images/index.ts';
 import { adoptCluster, type Adopted, loadTestImages } from './adopt.ts';
 import { withAdvice } from './advice.ts';
+import { prepareCacheOffer } from './cache-offer.ts';
 import { nameOfCommand, runCommand } from './commands.ts';
 import { discoverLayout, type Layout } from './discover.ts';
 import { digestsOfPassed, recordPassed } from './inputs.ts';
@@ -263,33 +265,34 @@ export async function makeProvisionedCluster(
   options: ProvisioningOptions,
 ): Promise<NewCluster> {
   keepPassedSecret(plan, options.topology.hosts);
-  const { runId, userPods, progress, signal } = options;
+  const { runId, progress, signal } = options;
   const passed = digestsOfPassed(plan);
+  // The files may have been edited since the topology was read, and may be edited again during the build.
+  const readFiles = (): string => digestOfFiles(filesOfProvision(plan));
+  const files = readFiles();
+  const offerToCache = prepareCacheOffer(options);
   let failedBoot: BootError | undefined;
   const made = await restoreOrCreateCluster({
     options,
     name: options.name,
-    dependsOn: async () =>
-      JSON.stringify([
-        // The saved lab also has what holdfast has read from it, and the findings of its rules.
-        await digestOfFolders('harness', 'fixtures/manifests', 'fixtures/guard'),
-        passed,
-        userPods?.images.map(({ version }) => version),
-      ]),
+    inputs: JSON.stringify([files, passed]),
     async create(hosts) {
       const built = await buildOn(hosts, plan, options);
       // A base that does not come back is not the fault of the commit.
       if (failedBoot && !options.base) await recordRemarks(hosts, [failedBoot.remark]);
       return built;
     },
-    restore: (hosts) =>
-      restoreLab(hosts, plan, options).catch((thrown: unknown) => {
+    async restore(hosts) {
+      const restored = await restoreLab(hosts, plan, options).catch((thrown: unknown) => {
         if (thrown instanceof BootError) failedBoot = thrown;
         throw thrown;
-      }),
+      });
+      await offerToCache(hosts.restoredFrom ?? []);
+      return restored;
+    },
     async save(saveDisks, lab) {
       const inspection = await trackTask(progress, 'your files checked', () => options.inspect(lab, signal));
-      await saveLab(lab, inspection, options, saveDisks);
+      if (readFiles() === files) await offerToCache(await saveLab(lab, inspection, options, saveDisks));
       return inspection.facts;
     },
   });

@@ -1,6 +1,4 @@
 // Saves a lab that the user's commands have built, and brings it back. The disks also hold the lab's description and findings.
-import { mkdir, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { readRunningSettings } from '../../cluster/state/stamp.ts';
 import type { LabFacts } from '../../cluster/survey/known-cluster.ts';
 import type { BuildRemark } from '../../domain/build-remarks.ts';
@@ -18,7 +16,13 @@ import { sleepFor } from '../../util/wait.ts';
 import { restoreCluster } from '../build/create.ts';
 import type { NewCluster, NewClusterOptions, SaveDisks } from '../build/make-cluster.ts';
 import { readRemarks, recordRemarks } from '../build/user-files/remarks.ts';
-import { type DownloadRecord, readDownloads, writeDownloads } from '../gateway/record.ts';
+import {
+  describeChangedDownload,
+  expectDownloads,
+  type ExpectedDownload,
+  type RecheckOptions,
+} from '../gateway/recheck.ts';
+import { asSaved, type DownloadRecord, readDownloads, writeDownloads } from '../gateway/record.ts';
 import {
   type AuthorityFiles,
   ensureGateway,
@@ -26,13 +30,10 @@ import {
   restoreAuthorityFiles,
 } from '../gateway/start.ts';
 import { labFolder } from '../providers/lab-folder.ts';
-import { passesAnything } from './inputs.ts';
 import { addNamesToObserver } from './prepare.ts';
 import { type LeftFiles, loadLeftFiles, storeLeftFiles } from './read-back.ts';
 
 const NOTES_PATH = '/etc/holdfast/saved-lab.json';
-/** In the folder of the hosts' logs. It lists the images that a CI job may cache. */
-const CACHEABLE_DISKS_FILE = 'saved-disks.txt';
 /** A pod network may add its rules and routes a little after its pods are ready. */
 const SETTINGS_TIMEOUT_MS = 10_000;
 const MAX_QUOTED_LENGTH = 200;
@@ -55,6 +56,7 @@ interface Notes extends Inspection {
   readonly files: LeftFiles;
   readonly remarks: readonly BuildRemark[];
   readonly downloads: readonly DownloadRecord[];
+  readonly expectedDownloads: readonly ExpectedDownload[];
   readonly authority: AuthorityFiles;
   /** What only the memory of the hosts holds, so that a boot could undo it. */
   readonly settings: readonly string[];
@@ -79,14 +81,21 @@ function keeperOfNotes({ hosts: [first] }: Testbed): Host {
   return first;
 }
 
+function recheckOptions({ topology, signal }: NewClusterOptions): RecheckOptions {
+  return { listed: topology.downloads ?? [], env: process.env, signal };
+}
+
+/** Returns the names of the saved disks. */
 export async function saveLab(
   lab: Testbed,
   { facts, flaws }: Inspection,
   options: SavedLabOptions,
   saveDisks: SaveDisks,
-): Promise<void> {
+): Promise<readonly string[]> {
   const topology = requireDescribedTopology(lab.descriptor.topology);
-  const [remarks, authority, settings] = await Promise.all([
+  const downloads = readDownloads(options.runId);
+  const [expectedDownloads, remarks, authority, settings] = await Promise.all([
+    expectDownloads(downloads, recheckOptions(options)),
     readRemarks(lab),
     readAuthorityFiles(lab.descriptor, options.provider),
     readRunningSettings(lab),
@@ -101,7 +110,8 @@ export async function saveLab(
     topology,
     files: loadLeftFiles(topology),
     remarks: remarks.filter(({ kind }) => !isAboutBoot(kind)),
-    downloads: readDownloads(options.runId),
+    downloads: downloads.map(asSaved),
+    expectedDownloads,
     authority,
     settings,
     flaws,
@@ -109,25 +119,12 @@ export async function saveLab(
   };
   const keeper = keeperOfNotes(lab);
   await keeper.upload(NOTES_PATH, JSON.stringify(notes), { mode: 0o600 });
-  await offerToCache(await saveDisks(lab).finally(() => keeper.run(['rm', NOTES_PATH])), options);
-}
-
-/** Only the first lab of a run is offered, which bounds the cache, and is the base if there is one. */
-async function offerToCache(
-  images: readonly string[],
-  { topology: { provision }, userPods, logFolder }: NewClusterOptions,
-): Promise<void> {
-  const mayHaveSecrets = (provision && passesAnything(provision)) || (userPods?.images.length ?? 0) > 0;
-  if (mayHaveSecrets && process.env['HOLDFAST_CACHE_SECRETS'] !== '1') return;
-  await mkdir(logFolder, { recursive: true });
-  await writeFile(join(logFolder, CACHEABLE_DISKS_FILE), `${images.join('\n')}\n`, { flag: 'wx' }).catch(
-    () => undefined,
-  );
+  return saveDisks(lab).finally(() => keeper.run(['rm', NOTES_PATH]));
 }
 
 /**
  * @param hosts have booted from the disks of a lab with the same inputs
- * @throws BootError if the cluster does not come back as it was
+ * @throws BootError if the cluster does not come back as it was, or another error if one of its downloads has changed
  */
 export async function restoreLab(
   hosts: Testbed,
@@ -149,15 +146,23 @@ export async function restoreLab(
     keeper.run(['rm', NOTES_PATH]),
   ]);
   const [gateway, returning] = [startGateway(), awaitReturn(lab, options)];
-  await Promise.allSettled([gateway, returning]);
+  const downloads = requireSameDownloads(notes, options);
+  await Promise.allSettled([downloads, gateway, returning]);
+  await downloads;
   // Without its gateway, a cluster may be unable to come back, so that error comes first.
   await gateway;
   const steps = await returning;
   const { facts } = await trackTask(progress, 'compared with the built lab', () =>
     requireAsBuilt(lab, notes, options),
   );
-  await offerToCache(hosts.restoredFrom ?? [], options);
   return { lab, steps, facts };
+}
+
+async function requireSameDownloads({ expectedDownloads }: Notes, options: NewClusterOptions): Promise<void> {
+  const change = await describeChangedDownload(expectedDownloads, recheckOptions(options));
+  if (change === undefined) return;
+  options.note?.(`building the lab again instead of using its saved disks, because ${change}`);
+  throw new HoldfastError(change);
 }
 
 /** The paths on this machine are those of the present run. */

@@ -21,8 +21,9 @@ const CLUSTER_LABEL = 'holdfast.saved';
 const INPUTS_LABEL = 'holdfast.saved.inputs';
 const MAX_SAVED_CLUSTERS = 6;
 const MAX_SAVED_GIB = 16;
-/** What an installer downloads can change although its inputs do not. */
 const MAX_SAVED_DISK_AGE_MS = 7 * 24 * 3_600_000;
+/** Not every download of an installer can be checked without running it, so no nightly job gets the disks of the night before. */
+const MAX_INSTALLED_DISK_AGE_MS = 20 * 3_600_000;
 const PACK_TIMEOUT_MS = 600_000;
 const PAUSE_TIMEOUT_MS = 30_000;
 
@@ -41,7 +42,7 @@ const RESUME_ETCD_SCRIPT = `rm -f ${ETCD_PAUSED_MARKER}; pkill -CONT -x ${ETCD_P
 interface SavedCluster {
   readonly name: string;
   readonly inputs: string | undefined;
-  readonly hasExpired: boolean;
+  readonly ageMs: number;
   readonly images: readonly Docker.ImageInfo[];
 }
 
@@ -54,7 +55,7 @@ async function listSavedClusters(docker: Docker): Promise<readonly SavedCluster[
   return [...Map.groupBy(newestFirst, ({ Labels }) => Labels[CLUSTER_LABEL] ?? '')].map(([name, images]) => ({
     name,
     inputs: images[0]?.Labels[INPUTS_LABEL],
-    hasExpired: images.some(({ Created }) => Date.now() - Created * 1000 > MAX_SAVED_DISK_AGE_MS),
+    ageMs: Date.now() - Math.min(...images.map(({ Created }) => Created)) * 1000,
     images,
   }));
 }
@@ -66,10 +67,11 @@ export async function findSavedDisks(
   topology: Description,
 ): Promise<readonly string[] | undefined> {
   const hosts = hostsOfLab(topology);
+  const maxAgeMs = topology.provision ? MAX_INSTALLED_DISK_AGE_MS : MAX_SAVED_DISK_AGE_MS;
   const found = (await listSavedClusters(docker)).find(
     (one) =>
       one.inputs === inputs &&
-      !one.hasExpired &&
+      one.ageMs <= maxAgeMs &&
       tagsOf(one.name, hosts).every((tag) => one.images.some(({ RepoTags }) => RepoTags?.includes(tag))),
   );
   return found && tagsOf(found.name, hosts);
@@ -139,8 +141,8 @@ async function packArchives(lab: Testbed, signal: AbortSignal): Promise<void> {
 async function removeSurplusDisks(docker: Docker): Promise<void> {
   const kept = new Set<string | undefined>();
   let freeBytes = MAX_SAVED_GIB * 2 ** 30;
-  for (const { inputs, hasExpired, images } of await listSavedClusters(docker)) {
-    const isWanted = !hasExpired && !kept.has(inputs) && kept.size < MAX_SAVED_CLUSTERS;
+  for (const { inputs, ageMs, images } of await listSavedClusters(docker)) {
+    const isWanted = ageMs <= MAX_SAVED_DISK_AGE_MS && !kept.has(inputs) && kept.size < MAX_SAVED_CLUSTERS;
     const bytes = isWanted ? await ownBytesOf(docker, images) : Infinity;
     if (bytes <= freeBytes) {
       kept.add(inputs);

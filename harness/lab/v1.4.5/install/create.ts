@@ -4,12 +4,7 @@ import type { Testbed } from '../../../hosts/provider.ts';
 import { requireDescribedTopology } from '../../../domain/topology/topology.ts';
 import type { ProgressListener } from '../../../util/progress.ts';
 import { runSteps, type StepWithDependencies, type StepDuration } from '../../../util/steps.ts';
-import {
-  digestOfFolders,
-  restoreOrCreateCluster,
-  type NewCluster,
-  type NewClusterOptions,
-} from '../../build/make-cluster.ts';
+import { restoreOrCreateCluster, type NewCluster, type NewClusterOptions } from '../../build/make-cluster.ts';
 import { writeCreationMarker } from '../../build/marker.ts';
 import { V145_VERSION } from '../plan/names.ts';
 import type { PlannedInstallStep, V145InstallPlan } from '../plan/plan.ts';
@@ -91,10 +86,7 @@ export async function makeV145Cluster(
   const made = await restoreOrCreateCluster({
     options,
     name: V145_VERSION,
-    dependsOn: async () => {
-      const own = await digestOfFolders('harness/lab/v1.4.5', 'fixtures/manifests');
-      return [own, JSON.stringify(choices), await bundleFingerprint(bundle)].join(' ');
-    },
+    inputs: JSON.stringify([choices, await bundleFingerprint(bundle)]),
     create: async (lab) => {
       // The plan is made only now, because the lab's addresses can differ from those in the requested topology.
       const devices = lab.hosts.map(
