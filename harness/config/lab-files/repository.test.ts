@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -110,13 +110,20 @@ test('with commands, the roles and the VIP may be left open', () => {
 });
 
 test('any edit but a new report or an accepted finding makes another lab', () => {
-  const { write, load } = repository({ 'lab.yaml': `${HOSTS}provision: [a.sh]`, 'roles/a.j2': 'one' });
+  const { folder, write, load } = repository({
+    'lab.yaml': `${HOSTS}provision: [a.sh]`,
+    'roles/a.j2': 'one',
+  });
   const before = load().provision?.digest;
   write('reports/1/result.json', '{}');
+  write('shards/1/20260101-020000-9f3a/journal.jsonl', '{}');
+  symlinkSync('20260101-020000-9f3a', join(folder, 'shards/1/latest'));
   write('holdfast.yaml', 'accept: []');
   expect(load().provision?.digest).toBe(before);
   write('roles/a.j2', 'two');
-  expect(load().provision?.digest).not.toBe(before);
+  const edited = load().provision?.digest;
+  chmodSync(join(folder, 'roles/a.j2'), 0o400);
+  expect(new Set([before, edited, load().provision?.digest]).size).toBe(3);
 });
 
 test.each([

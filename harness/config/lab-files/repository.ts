@@ -18,6 +18,7 @@ type CommandsInFolder = Pick<ProvisionPlan, 'folder' | 'commands'>;
 /** holdfast's own files and output change between runs, and no installer needs them. */
 const IGNORED_PATH_PATTERN =
   /(^|\/)(\.git|\.vagrant|node_modules)(\/|$)|^((holdfast-)?reports(\/|$)|holdfast(-baseline)?\.yaml$|\.holdfast-downloads\/)/;
+const RUN_ID_PATTERN = /^\d{8}-\d{6}-[\da-f]{4}$/;
 /** A link to such a path means the file of the machine on which it is used, as in a virtual environment of Python. */
 const SYSTEM_PATH_PATTERN = /^\/(usr|s?bin|lib\w*|etc|dev|proc|run)\//;
 
@@ -45,9 +46,24 @@ function namesKeptByGit(folder: string): readonly string[] | undefined {
  * @throws EnvironmentError if that needs Git, which is missing
  */
 export function listRepository(folder: string): readonly RepositoryFile[] {
-  return [...new Set(keptPaths(folder, folder))]
+  return withoutRunFolders([...new Set(keptPaths(folder, folder))])
     .sort()
     .map((path) => ({ path, name: relative(folder, path) }));
+}
+
+/** With --reports, a run writes into any folder while its lab is built. The link `latest` marks that folder. */
+function withoutRunFolders(paths: readonly string[]): string[] {
+  const isLinkToRun = (path: string): boolean =>
+    basename(path) === 'latest' &&
+    lstatSync(path).isSymbolicLink() &&
+    RUN_ID_PATTERN.test(readlinkSync(path));
+  const folders = paths.filter(isLinkToRun).map((path) => dirname(path));
+  return paths.filter((path) =>
+    folders.every((folder) => {
+      const [name = ''] = relative(folder, path).split('/');
+      return name !== 'latest' && !RUN_ID_PATTERN.test(name);
+    }),
+  );
 }
 
 function keptPaths(folder: string, root: string): readonly string[] {

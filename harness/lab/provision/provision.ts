@@ -293,6 +293,7 @@ export async function makeProvisionedCluster(
     async save(saveDisks, lab) {
       const inspection = await trackTask(progress, 'your files checked', () => options.inspect(lab, signal));
       if (readFiles() === files) await offerToCache(await saveLab(lab, inspection, options, saveDisks));
+      else options.note?.(`the lab is not saved, because files in ${plan.folder} changed during the build`);
       return inspection.facts;
     },
   });

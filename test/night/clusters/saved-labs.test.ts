@@ -104,7 +104,9 @@ test('a saved lab leaks no untracked file, claims no download, and hides no lost
 
 test('a commit that renames a folder which its commands still need fails', async () => {
   const run = repository('renamed-folder', 'test -d roles/agent');
-  execSync(`install -D /dev/null roles/agent/main.yml && ${COMMIT} && git mv roles/agent roles/monitoring`);
+  execSync(
+    `mkdir -p roles/agent && touch roles/agent/main.yml && ${COMMIT} && git mv roles/agent roles/monitoring`,
+  );
   const { result } = await run(['apply-commit', '--base', 'HEAD']);
   expect(JSON.parse(result).scenarios[0].drill.commands[0].end).toBe('failed');
 });
