@@ -275,7 +275,7 @@ export interface LoadMeasured {
   readonly objects: number;
 }
 
-/** The pace of the probes, which is measured before the first scenario. */
+/** The pace of the probes, from before the first scenario, or from when it changed. */
 export interface PaceMeasured {
   readonly type: 'baseline';
   readonly atMs: number;

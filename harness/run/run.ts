@@ -54,6 +54,7 @@ import { withCluster } from './testbeds/find.ts';
 import { obtainTestbedForRun } from './testbeds/for-run.ts';
 import { registerDownloadRecord, registerUntestedRecord } from './testbeds/lab-records.ts';
 import { cleanUpUnlessTakenOver } from './testbeds/locks.ts';
+import { RunPace } from './testbeds/pace.ts';
 import { prepareRecorderConfig, requireRestartsAreSafe, surveyTestbed } from './testbeds/surveyed.ts';
 
 /** The logs of a kept lab begin this long before the run. */
@@ -163,10 +164,12 @@ async function prepareClusterAndRun(
     await lock.requireHeld();
     await installApplicationInLab(found, context.application, context).catch(keepLabAndThrow);
     const survey = await surveyTestbed(context, found, provider, signal, facts);
-    const measured = await prepareRecorderConfig(context, survey.testbed, request).catch(keepLabAndThrow);
+    const config = await prepareRecorderConfig(context, survey.testbed, request).catch(keepLabAndThrow);
+    const pace = new RunPace(context, survey.testbed, request);
+    await pace.measureAtRest(signal).catch(keepLabAndThrow);
     const [testbed] = await Promise.all([
       survey.inspected(),
-      isRecovering || startProbesEarly(request, recorder, measured),
+      isRecovering || startProbesEarly(request, recorder, { ...config, pace: pace.current }),
     ]);
     open.testbed = testbed;
     await requireRestartsAreSafe(testbed, request);
@@ -183,7 +186,7 @@ async function prepareClusterAndRun(
       });
     await registerHealingCleanup(context, testbed);
     requireConsent(testbed.descriptor, request.safety, request.scenarios.map(scenarioName).join(', '));
-    await performScenarios(context, testbed, { performer: scenarioProcess, recorder, lock }, measured);
+    await performScenarios(context, testbed, { performer: scenarioProcess, recorder, lock, pace }, config);
     const { needs } = context.progress;
     return needs && { lab: testbed, provider, needs };
   } finally {
@@ -208,10 +211,11 @@ async function startProbesEarly(
   await recorder.prepare(order, probes).catch(() => undefined);
 }
 
-interface RunProcessesAndLock {
+interface RunParts {
   readonly performer: ScenarioProcess;
   readonly recorder: RecorderProcess;
   readonly lock: ClusterLock;
+  readonly pace: RunPace;
 }
 
 interface RunContext extends ExperimentFrame {
@@ -288,19 +292,23 @@ async function healLeftoversOfKilledRuns(
 async function performScenarios(
   context: RunContext,
   testbed: Testbed,
-  { performer: scenarioProcess, recorder, lock }: RunProcessesAndLock,
-  measured: RecorderProcessConfig,
+  { performer: scenarioProcess, recorder, lock, pace }: RunParts,
+  config: RecorderProcessConfig,
 ): Promise<void> {
   const { folder, request, origin: clock, reports, caller, progress } = context;
   const { journal } = folder;
   const { durationMs, seed, safety, limits } = request;
+  let isFirst = true;
   const perform: ReadyRun['perform'] = async (wanted, control = {}) => {
+    // Under --load, answers are slow on purpose. The next scenario starts a new recorder.
+    if (!isFirst && request.load === undefined && (await pace.measureAgain(testbed))) await recorder.stop();
+    isFirst = false;
     const fromByte = fileSizeBytes(journal);
     const order: RunScenarioMessage = {
       ...{ seed, durationMs, safety, limits, journal, clock, ...wanted },
       lock: lock.id,
       controlImage: request.drills?.controlImage,
-      recorder: await recorder.socket(measured),
+      recorder: await recorder.socket({ ...config, pace: pace.current }),
       descriptor: testbed.descriptor,
     };
     await caller.scenario(journal, context.clock, () => scenarioProcess.perform(order, control));

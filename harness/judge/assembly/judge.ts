@@ -188,7 +188,9 @@ export function buildRunResult(frame: RunLevelRecord, judged: readonly ScenarioR
     },
     ...summarizeRunOutcome(scenarios, interrupted, cleanupFailures, judgeUserFiles(frame, scenarios)),
     provision: summarizeProvision(events),
-    pace: eventsOfType(events, 'baseline').at(-1)?.pace,
+    pace: eventsOfType(events, 'baseline')
+      .map(({ pace }) => pace)
+      .toSorted((one, other) => other.intervalMs - one.intervalMs)[0],
     overheadMs: medianScenarioOverheadMs(events, scenarios),
     ...(!run.topology.cluster.isPlanned && {
       timers: listClusterTimers(run.topology, latestVrrpInstances(events)),

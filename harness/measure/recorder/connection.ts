@@ -56,7 +56,7 @@ export class RecorderProcess {
 
   /**
    * Returns the path of the socket to which a scenario connects.
-   * @param order must be the same in every call
+   * @param order applies only if the process has yet to start, as it has after `stop`
    */
   socket(order: RecorderProcessConfig): Promise<string> {
     if (!isChildRunning(this.#child)) [this.#child, this.#socket] = [spawnRecorderProcess(), undefined];

@@ -1,5 +1,4 @@
-// Surveys the cluster of a run, and measures its baseline, before the first scenario.
-import { availableParallelism } from 'node:os';
+// Surveys the cluster of a run before the first scenario.
 import { createCachedHostSurveyor, type surveyHost } from '../../cluster/survey/host-survey.ts';
 import {
   type LabFacts,
@@ -7,30 +6,16 @@ import {
   surveyOrLoadDescription,
 } from '../../cluster/survey/known-cluster.ts';
 import type { Testbed, Provider } from '../../hosts/provider.ts';
-import {
-  scaleSeriesToPace,
-  describeProbeLoad,
-  findSustainablePace,
-  curlRequestTimer,
-} from '../../measure/probes/baseline.ts';
-import { selectProbes } from '../../measure/probes/selection.ts';
 import type { RecorderProcessConfig } from '../../measure/recorder/connection.ts';
 import type { ClusterDescription, TestbedDescriptor } from '../../domain/description.ts';
-import { endpointUrl, releaseFactsOf } from '../../domain/facts.ts';
-import { FULL_PROBE_PACE, isFullProbePace, type ProbePace } from '../../domain/pace.ts';
 import { describeClusterWithDefects, withDefectsOf } from '../defects.ts';
 import type { ExperimentFrame } from '../experiment.ts';
-import { coresNeededFor } from '../labs/capacity.ts';
 import { expandServiceProbes } from '../labs/service-probes.ts';
 import { type ResolvedRunRequest, previewRequestOf } from '../options/complete-request.ts';
 import { requireScenariosCanRun } from '../possible-scenarios.ts';
 import { withCluster } from './find.ts';
 import { openLabFacts } from './lab-facts.ts';
 import { lintUserLab } from './user-findings.ts';
-
-const EMULATED_PROBE_TIMING = { intervalMs: 250, timeoutMs: 1000 };
-/** A recovery takes far longer than a failover, and faster probes would take CPU time from the runbook. */
-const DRILL_PROBE_INTERVAL_MS = 200;
 
 export interface SurveyedTestbed {
   /** The testbed, with a description that reflects the survey. */
@@ -131,48 +116,7 @@ export async function requireRestartsAreSafe(testbed: Testbed, request: Resolved
   );
 }
 
-/**
- * Measures the API's response times and chooses the probes' interval and timeout. If the API is down, the first scenario reports that.
- * @returns the chosen timing, or undefined if the default timing applies
- */
-async function measureBaselineTiming(
-  { journal, clock, note }: ExperimentFrame,
-  testbed: Testbed,
-  request: ResolvedRunRequest,
-): Promise<ProbePace | undefined> {
-  const { topology } = testbed.descriptor;
-  const time = curlRequestTimer(
-    testbed.observer,
-    `${endpointUrl(topology)}${releaseFactsOf(topology).readyPath}`,
-  );
-  const { slowness } = topology;
-  // Emulated machines get a slower fixed timing, because they respond much faster in the baseline than while programs are starting.
-  const wanted = {
-    intervalMs: request.intervalMs ?? (slowness && slowness * EMULATED_PROBE_TIMING.intervalMs),
-    minIntervalMs: request.drills?.areAll ? DRILL_PROBE_INTERVAL_MS : undefined,
-    timeoutMs: request.timeoutMs ?? (slowness && slowness * EMULATED_PROBE_TIMING.timeoutMs),
-  };
-  const { intervalMs = FULL_PROBE_PACE.intervalMs, timeoutMs = FULL_PROBE_PACE.timeoutMs } = wanted;
-  const cores = testbed.cpuSeconds
-    ? Number((await testbed.observer.run(['nproc'])).stdout)
-    : availableParallelism();
-  const found = await findSustainablePace(
-    time,
-    wanted,
-    testbed.cpuSeconds && cores,
-    coresNeededFor(topology.hosts.length) > cores,
-  );
-  if (!found && isFullProbePace({ intervalMs, timeoutMs })) return undefined;
-  const pace = { intervalMs, timeoutMs, roundTripMs: 0, usualMs: 0, ...found, slowness };
-  journal.append({ type: 'baseline', atMs: clock.now(), pace });
-  const series = [...selectProbes({ topology }), ...request.ownProbes].map((one) =>
-    scaleSeriesToPace(one, pace),
-  );
-  describeProbeLoad(series, pace).forEach(note);
-  return isFullProbePace(pace) ? undefined : pace;
-}
-
-/** Measures the baseline, and returns the configuration with which the recorder measures this cluster. */
+/** Returns the configuration with which the recorder measures this cluster, except for its pace. */
 export async function prepareRecorderConfig(
   frame: ExperimentFrame,
   testbed: Testbed,
@@ -181,10 +125,8 @@ export async function prepareRecorderConfig(
   const { probeImage: podImage, drills } = request;
   const durationMs = drills ? (request.durationMs ?? 0) + drills.longestMs : request.durationMs;
   const ownProbes = await expandServiceProbes(testbed, request.ownProbes);
-  const pace = await measureBaselineTiming(frame, testbed, request);
   const { folder, origin: clock } = frame;
   return {
-    pace,
     descriptor: testbed.descriptor,
     journal: folder.journal,
     clock,
