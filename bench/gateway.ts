@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { stringify } from 'yaml';
 import { runInterruptibly } from '../harness/util/processes/interruptible.ts';
 import { TerminalProgress } from '../harness/util/terminal-progress.ts';
@@ -13,7 +14,8 @@ import type { Internet } from '../test/support/internet/internet.ts';
 import { holdfast, ROOT } from './checkouts.ts';
 
 const LARGE_FILE = 'get.helm.sh/large';
-const IMAGE = 'registry.k8s.io/kube-apiserver:v1.34.3';
+const IMAGE_NAME = 'kube-apiserver:compressed';
+const IMAGE = `registry.k8s.io/${IMAGE_NAME}`;
 const HOSTS = ['a', 'b', 'c', 'd', 'e'].map((name, index) => ({ name, address: `10.10.60.${11 + index}` }));
 const ROUNDS = 5;
 /** Prints a line such as "gateway 1234" for each round, in milliseconds. The first pull fills the cache. */
@@ -54,6 +56,13 @@ async function runCommands(name: string, lab: object, signal: AbortSignal): Prom
   );
   if (!answer.includes('left no cluster')) throw new Error(answer);
   return readFileSync(join(folder, 'reports/latest/hosts/provision.log'), 'utf8');
+}
+
+/** Public registries serve compressed layers, but the stand-in's other images save the time for that. */
+async function publishImage(internet: Internet): Promise<void> {
+  const layer = join(folder, 'layer.tar.gz');
+  writeFileSync(layer, gzipSync(readFileSync(join(internet.folder, 'layers/v1.34.3/kube-apiserver.tar'))));
+  await (await internet.registry()).push(IMAGE_NAME, { layer });
 }
 
 async function measurePulls(signal: AbortSignal): Promise<void> {
@@ -107,6 +116,7 @@ async function measure(signal: AbortSignal): Promise<void> {
   const internet = await startSites();
   try {
     await measureMemory(internet, signal);
+    await publishImage(internet);
     await measurePulls(signal);
   } finally {
     await internet.close();

@@ -7,6 +7,7 @@ import { type IncomingMessage, request as send, type ServerResponse } from 'node
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
 import { stringify } from 'yaml';
 import { runLocal } from '../../../harness/hosts/local.ts';
 import { waitFor } from '../../../harness/util/wait.ts';
@@ -23,8 +24,14 @@ export const REGISTRY_SITES = [
 ];
 const MEDIA_TYPE = 'application/vnd.oci.image';
 
+async function digestOf(content: Readable): Promise<string> {
+  const hash = createHash('sha256');
+  await pipeline(content, hash);
+  return `sha256:${hash.digest('hex')}`;
+}
+
 export interface ImageToPush {
-  /** The path of a tar archive with the image's files. */
+  /** The path of a tar archive with the image's files. If it ends in .gz, the image has a compressed layer. */
   readonly layer: string;
   readonly entrypoint?: readonly string[] | undefined;
   readonly user?: string | undefined;
@@ -93,13 +100,18 @@ export class Registry {
   async push(name: string, { layer, entrypoint, user }: ImageToPush): Promise<void> {
     const [repository = ''] = name.split(':');
     const files = await this.#uploadFile(repository, layer);
+    const isCompressed = layer.endsWith('.gz');
+    const unpacked = isCompressed
+      ? await digestOf(createReadStream(layer).pipe(createGunzip()))
+      : files.digest;
     const config = {
       os: 'linux',
       architecture: process.arch === 'x64' ? 'amd64' : process.arch,
       config: { Env: ['PATH=/usr/local/bin:/usr/sbin:/usr/bin:/bin'], Entrypoint: entrypoint, User: user },
-      rootfs: { type: 'layers', diff_ids: [files.digest] },
+      rootfs: { type: 'layers', diff_ids: [unpacked] },
     };
-    await this.#putManifest(name, Buffer.from(JSON.stringify(config)), [files]);
+    const packed = isCompressed ? { ...files, mediaType: `${MEDIA_TYPE}.layer.v1.tar+gzip` } : files;
+    await this.#putManifest(name, Buffer.from(JSON.stringify(config)), [packed]);
   }
 
   /** @param archive the path of what `docker save` wrote for one image */
@@ -124,9 +136,7 @@ export class Registry {
   }
 
   async #upload(repository: string, open: () => Readable, size: number): Promise<Blob> {
-    const hash = createHash('sha256');
-    await pipeline(open(), hash);
-    const digest = `sha256:${hash.digest('hex')}`;
+    const digest = await digestOf(open());
     const { location } = (await this.#call('POST', repository, `/v2/${repository}/blobs/uploads/`)).headers;
     await this.#call('PUT', repository, `${location}&digest=${digest}`, open());
     return { digest, size };
