@@ -40,6 +40,8 @@ export interface HostsChanged {
   /** A folder is listed if it has gained or lost a file. */
   readonly files: readonly HostChange[];
   readonly restarts: readonly HostChange[];
+  /** The hosts that have booted. Absent in the journals of 2.0. */
+  readonly boots?: readonly HostChange[];
   /** The hosts that were not asked, or did not answer. */
   readonly unread: readonly string[];
 }

@@ -10,8 +10,13 @@ import type { ProbeDefinition } from './events.ts';
 export const ALWAYS_MERGED_PAUSE_MS = 1_000;
 /** With one of five servers lost, four requests succeed for each that fails. */
 const SUCCESSES_PER_FAILURE = 4;
-/** A longer pause between failures always ends an outage, however long the outage has lasted. */
+/** At the full pace, a longer pause between failures always ends an outage, however long the outage has lasted. */
 export const MAX_PAUSE_MS = 8_000;
+/**
+ * At a slower pace, it takes this many good requests in a row. Probes can fall into step with a balancer's turns, and then miss a lost
+ * server twenty times in a row (test/fixtures/runs/cases/share-fails-at-a-slow-pace.jsonl.gz).
+ */
+const MAX_PAUSE_REQUESTS = 25;
 /** If a fault is injected or healed during a longer pause, the failures after that pause are a new outage. */
 const MAX_PAUSE_AT_ACTION_MS = 2_000;
 /** With fewer failures than this, separate streaks are not merged, because their share of the requests would mean nothing. */
@@ -28,6 +33,16 @@ export interface FailureGroup {
   readonly failures: number;
 }
 
+/** Returns the pause that ends any outage of this series. */
+function maxPauseMs({ intervalMs, task }: ProbeTiming): number {
+  return Math.max(MAX_PAUSE_MS, (task === 'new-pod' ? 1 : MAX_PAUSE_REQUESTS) * intervalMs);
+}
+
+/** Returns the pause after which no further failure is expected, whatever came before. */
+export function endingPauseMs(pace: ProbeTiming): number {
+  return Math.min(maxPauseMs(pace), Math.max(MAX_PAUSE_MS, 2 * SUCCESSES_PER_FAILURE * pace.intervalMs));
+}
+
 /**
  * Groups the streaks of one series into outages.
  * @param streaks streaks in order of time
@@ -42,7 +57,7 @@ export function groupIntoOutages<One extends FailureGroup>(
     let group = { first, startMs, endMs, failures };
     for (let index = groups.length - 1; index >= 0; index -= 1) {
       const earlier = groups[index];
-      if (!earlier || pauseBetweenFailuresMs(earlier, group, pace) > MAX_PAUSE_MS) break;
+      if (!earlier || pauseBetweenFailuresMs(earlier, group, pace) > maxPauseMs(pace)) break;
       if (!belongToSameOutage(earlier, group, pace, actionsMs)) continue;
       const inAll = groups.splice(index).reduce((sum, one) => sum + one.failures, group.failures);
       group = { ...earlier, endMs, failures: inAll };
@@ -75,7 +90,9 @@ function belongToSameOutage(
   const hasAction = actionsMs.some(
     (atMs) => atMs >= (earlier.endMs ?? Infinity) && atMs <= later.startMs + pace.timeoutMs,
   );
-  const maxMs = hasAction ? MAX_PAUSE_AT_ACTION_MS : MAX_PAUSE_MS;
+  const maxMs = hasAction
+    ? Math.min(maxPauseMs(pace), Math.max(MAX_PAUSE_AT_ACTION_MS, SUCCESSES_PER_FAILURE * pace.intervalMs))
+    : maxPauseMs(pace);
   return (
     pauseBetweenFailuresMs(earlier, later, pace) <=
     Math.min(maxMs, ALWAYS_MERGED_PAUSE_MS + SUCCESSES_PER_FAILURE * failedMs)
@@ -111,8 +128,28 @@ export function mayContinue(
   const repeated = secondLargest(recent.map(({ failures }) => failures));
   const next = { startMs: lastSampleMs + pace.intervalMs, failures: repeated };
   return (
-    pauseBetweenFailuresMs(last, next, pace) <= usualPauseMs &&
+    pauseBetweenFailuresMs(last, next, pace) <= Math.min(usualPauseMs, endingPauseMs(pace)) &&
     belongToSameOutage({ ...last, failures: repeated }, next, pace, actionsMs)
+  );
+}
+
+/**
+ * Whether a further failure could still join an outage in which a share of the requests failed. `mayContinue` must decide with the samples
+ * that a record has, but a run can wait until chance cannot explain the pause.
+ */
+export function canStillGrow(
+  streaks: readonly FailureGroup[],
+  lastSampleMs: number,
+  pace: ProbeTiming,
+): boolean {
+  const last = streaks.at(-1);
+  if (mayContinue(streaks, lastSampleMs, pace, [])) return true;
+  if (!last || streaks.length < MIN_FAILURES_TO_MERGE) return false;
+  const failures = streaks.reduce((sum, one) => sum + one.failures, 0);
+  const next = { startMs: lastSampleMs + pace.intervalMs, failures };
+  return (
+    pauseBetweenFailuresMs(last, next, pace) <= endingPauseMs(pace) &&
+    belongToSameOutage({ ...last, failures }, next, pace, [])
   );
 }
 

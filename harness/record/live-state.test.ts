@@ -27,7 +27,7 @@ test('a series that lost a share of its requests is failing until the pause that
   const live = new LiveState();
   live.see({ type: 'probes.started', atMs: 0, probes: [series('a')] });
   for (let index = 0; index < 30; index += 1) live.see(sampleAt(100 * index, index % 3 !== 0, 1, 'a'));
-  expect([live.failingSeries, live.isRecovering]).toEqual([['a'], true]);
-  for (let index = 30; index < 42; index += 1) live.see(sampleAt(100 * index, true, 1, 'a'));
-  expect([live.failingSeries, live.isRecovering]).toEqual([[], false]);
+  expect([live.failingSeries, live.recoveringSeries]).toEqual([['a'], ['a']]);
+  for (let index = 30; index < 85; index += 1) live.see(sampleAt(100 * index, true, 1, 'a'));
+  expect([live.failingSeries, live.recoveringSeries]).toEqual([[], []]);
 });

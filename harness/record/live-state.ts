@@ -222,9 +222,9 @@ export class LiveState {
       .map(([name]) => name);
   }
 
-  /** Whether a series succeeds again, but not yet for long enough to end its outage. */
-  get isRecovering(): boolean {
-    return [...this.#series.values()].some(({ recent }) => recent.isRecovering);
+  /** Names of the series that succeed again, but not yet for long enough to end their outage. */
+  get recoveringSeries(): readonly string[] {
+    return [...this.#series].filter(([, { recent }]) => recent.isRecovering).map(([name]) => name);
   }
 
   /** The series of the probe `new-pod`, if it is running. */

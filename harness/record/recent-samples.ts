@@ -1,6 +1,6 @@
 // The last samples of one running series, which show whether its latest outage is over.
 import type { ProbeDefinition, Sample } from './events.ts';
-import { type FailureGroup, groupIntoOutages, mayContinue, RECENT_FAILURES_MS } from './failure-groups.ts';
+import { canStillGrow, type FailureGroup, groupIntoOutages, RECENT_FAILURES_MS } from './failure-groups.ts';
 
 /** Covers the recent failures of an outage and the pause that ends it. */
 const KEPT_MS = 2 * RECENT_FAILURES_MS;
@@ -36,7 +36,18 @@ export class RecentSamples {
     }
     // Without the injections and healings, the pause that ends an outage is at least as long as the judge needs.
     return groupIntoOutages(outages, this.#definition, []).some((group) =>
-      mayContinue(group, last.atMs, this.#definition, []),
+      canStillGrow(group, this.#settledMs(), this.#definition),
     );
+  }
+
+  /** Returns the start of the last request before one whose result is missing, and may still be a timeout. */
+  #settledMs(): number {
+    const { intervalMs, timeoutMs } = this.#definition;
+    const newestMs = this.#samples.at(-1)?.atMs ?? -Infinity;
+    const beforeGap = this.#samples.find(({ atMs }, index) => {
+      const nextMs = this.#samples[index + 1]?.atMs ?? atMs;
+      return nextMs - atMs > 1.5 * intervalMs && nextMs > newestMs - timeoutMs;
+    });
+    return beforeGap?.atMs ?? newestMs;
   }
 }

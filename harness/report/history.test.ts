@@ -52,7 +52,7 @@ describe('readRunHistory', () => {
     expect(unreadable).toEqual([]);
     const read = readResult(join(reports, '20260201-020000-0001/result.json'));
     expect('scenarios' in read && read.scenarios[0]?.outages).toEqual(result.scenarios[0]?.outages);
-    expect(runs).toEqual([toTrendRun(result)]);
+    expect(runs).toEqual([{ ...toTrendRun(result), rules: 2 }]);
   });
 
   test('older results, which only name their probes, give the same measures, except for reads', ({

@@ -80,7 +80,9 @@ export async function waitForOpenOutages({
   await waitFor('end of every outage', { timeoutMs, intervalMs: JUDGING_INTERVAL_MS, signal }, () => {
     const record = measuring.live.failingSeries.length > 0 ? recordSoFar?.() : undefined;
     return Promise.resolve(
-      record && hasUndecidedOutage(record) ? { missing: 'a client fails' } : { done: undefined },
+      record && hasUndecidedOutage(record, measuring.live.recoveringSeries)
+        ? { missing: 'a client fails' }
+        : { done: undefined },
     );
   }).catch(() => signal.throwIfAborted());
 }

@@ -100,7 +100,9 @@ export async function waitForProbesToSucceed(
   }).catch(() => signal.throwIfAborted());
   // Failures that stopped just before the timeout still need the pause that ends their outage.
   await waitFor('end of every outage', { ...limit, timeoutMs: MAX_PAUSE_MS + QUIET_PERIOD_MS }, () =>
-    Promise.resolve(live.isRecovering ? { missing: 'some probes failed recently' } : { done: undefined }),
+    Promise.resolve(
+      live.recoveringSeries.length > 0 ? { missing: 'some probes failed recently' } : { done: undefined },
+    ),
   ).catch(() => signal.throwIfAborted());
 }
 

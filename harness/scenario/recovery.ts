@@ -49,7 +49,9 @@ async function waitForFullRecovery(
   healedMs: number,
 ): Promise<HostStates | undefined> {
   const { clock, signal, definition, measuring } = options;
-  const untilMs = healedMs + (isFaultless(definition) ? 0 : MIN_RECOVERY_MEASUREMENT_MS);
+  // A scenario without faults can be over before a slow probe has asked once.
+  const samplingMs = Math.max(0, ...measuring.live.clientProbes.map(({ intervalMs }) => 2 * intervalMs));
+  const untilMs = healedMs + Math.max(samplingMs, isFaultless(definition) ? 0 : MIN_RECOVERY_MEASUREMENT_MS);
   await injections.settle(signal);
   const hosts = await waitAndRecordSteadyState(options, cluster, 'after');
   // A probe that has prevented the fault would only keep failing until each of the waits below has timed out.

@@ -8,9 +8,9 @@ import {
 import { type RecordedSampler, samplersOf } from '../../harness/judge/timeline/measurement/samplers.ts';
 import type { ScenarioResult } from '../../harness/judge/result/result.ts';
 import { judgeScenario } from '../../harness/judge/assembly/judge.ts';
-import { starvedPeriods } from '../../harness/judge/timeline/measurement/starved-lab.ts';
-import { probeSeriesOf, recordEndMs } from '../../harness/judge/timeline/scenario-view.ts';
-import { clipSpans, spanLengthMs, spansOverlap, totalSpanMs } from '../../harness/judge/timeline/span.ts';
+import { wasApiSlowThroughout } from '../../harness/judge/timeline/measurement/slow-answers.ts';
+import { recordEndMs } from '../../harness/judge/timeline/scenario-view.ts';
+import { spansOverlap } from '../../harness/judge/timeline/span.ts';
 import { isUndecided } from '../../harness/judge/result/verdict.ts';
 import { isAccepted } from '../../harness/judge/verdict/violations/violations.ts';
 import type { ScenarioRecord } from '../../harness/record/events.ts';
@@ -91,7 +91,7 @@ function wasBusy(
   record: ScenarioRecord,
   { name, moment, explanation }: ScenarioResult['checks'][number],
 ): boolean {
-  if (explanation.includes('The lab kept all cores of its machine busy')) return true;
+  if (explanation.includes('No core of the machine was free')) return true;
   const samplers = samplersOf(record);
   const wasLate = (one: RecordedSampler): boolean =>
     one.noise.length > 0 && samplerNoiseProblems(record, one).length > 0;
@@ -100,11 +100,10 @@ function wasBusy(
     .flatMap(({ from }) => slowOrFailedControlSamples(record, from))
     .map(({ atMs, durationMs }) => ({ fromMs: atMs, toMs: atMs + durationMs }));
   const time = { fromMs: moment?.fromMs ?? record.started.atMs, toMs: moment?.toMs ?? recordEndMs(record) };
-  const isMostlyStarved = probeSeriesOf(record).some(
-    ({ definition }) =>
-      2 * totalSpanMs(clipSpans(starvedPeriods(record, definition), time)) > spanLengthMs(time),
+  return (
+    wasApiSlowThroughout(record, time) ||
+    [...overloadPeriods(record), ...late].some((busy) => spansOverlap(busy, time))
   );
-  return isMostlyStarved || [...overloadPeriods(record), ...late].some((busy) => spansOverlap(busy, time));
 }
 
 /**

@@ -17,7 +17,7 @@ import {
   withoutEnd,
   MIN_NOTICEABLE_OUTAGE_MS,
 } from '../timeline/outages.ts';
-import { toClientOutage } from '../timeline/endings.ts';
+import { toClientOutage } from '../promise/until-boot.ts';
 import { longestOutageOf } from '../timeline/streaks.ts';
 import type { Span } from '../timeline/span.ts';
 import type { ClientOutage, Violation } from '../result/violations.ts';

@@ -142,7 +142,7 @@ export function costOf(
       limitMs,
       failedShare,
     };
-  if (end === 'by itself' || outcome === 'survives') {
+  if (end === 'by itself' || end === 'with the boot' || outcome === 'survives') {
     const kind = failedShare === undefined ? 'outage' : 'partial';
     return { ...figure, kind: startMs < setRepairMs ? kind : 'after repair' };
   }

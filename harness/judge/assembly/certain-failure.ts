@@ -1,6 +1,8 @@
 // Decides whether the verdict of a scenario that is still running is certain, so that the run need not wait any longer.
 import type { ScenarioRecord } from '../../record/events.ts';
 import { matchesWildcard } from '../../util/text.ts';
+import { isClientProbe } from '../timeline/clients.ts';
+import { probeSeriesOf } from '../timeline/scenario-view.ts';
 import { limitsKept } from '../verdict/checks/limits-kept.ts';
 import { outagesEnded } from '../verdict/checks/outages-ended.ts';
 import { judgeScenario } from './judge.ts';
@@ -30,12 +32,21 @@ export function findCertainFailure(record: ScenarioRecord): Violation | undefine
   });
 }
 
-/** Whether a client that has worked is still failing, and has not yet broken a limit. */
-export function hasUndecidedOutage(record: ScenarioRecord): boolean {
+/**
+ * Whether a client that has worked is still failing, and has not yet broken a limit.
+ * @param recovering the series whose outage may still go on. A running record lacks their latest timeouts, so it can seem to have ended.
+ */
+export function hasUndecidedOutage(record: ScenarioRecord, recovering: readonly string[] = []): boolean {
   const { breaches = [] } = outagesEnded.judge(record) ?? {};
-  const open = breaches.filter(({ verdict }) => verdict === 'inconclusive');
+  const clients = probeSeriesOf(record).flatMap(({ definition }) =>
+    isClientProbe(definition) ? definition.name : [],
+  );
+  const open = [
+    ...breaches.flatMap(({ verdict, probe }) => (verdict === 'inconclusive' ? probe : [])),
+    ...recovering.filter((name) => clients.includes(name)),
+  ];
   const { violations = [] } = open.length > 0 ? judgeScenario(record) : {};
   const isBroken = (probe: string | undefined): boolean =>
     violations.some((one) => one.probe === probe && one.disruption?.end === 'not ended');
-  return open.some(({ probe }) => !isBroken(probe));
+  return !open.every(isBroken);
 }

@@ -3,10 +3,12 @@ import { masterDownMs, type VrrpInstance } from '../../domain/vrrp.ts';
 import { balancerCheckKind, checkedBalancerOn } from '../../model/balancer-checks.ts';
 import { balancerDetectionMs } from '../../model/control-plane.ts';
 import { controlPlaneUnderEffects } from '../../model/impact.ts';
+import { sumOfTermsMs } from '../../model/time-limit.ts';
 import { vipHandoverTerms } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import { recordedCluster } from './expectations/recorded-cluster.ts';
 import { eventsOfType } from '../timeline/scenario-view.ts';
+import { windowAfter } from '../timeline/window.ts';
 import type { OutageAllowance, PromiseContext } from './promise.ts';
 
 /**
@@ -36,16 +38,18 @@ export function allowancesForChecksThroughBalancer({
   );
   if (noticeMs === 0 || noticeMs === Infinity) return [];
   const settledMs = phase.since.toMs + noticeMs + Math.max(...exposed.map(moveAndReturnMs));
-  const times = eventsOfType(record.events, 'vip.address').filter(
+  const releases = eventsOfType(record.events, 'vip.address').filter(
     ({ host, present, source, atMs }) =>
       !present &&
       source === 'event' &&
       exposed.some((one) => one.host === host) &&
       atMs >= phase.since.fromMs &&
       atMs <= Math.min(settledMs, phase.untilMs),
-  ).length;
+  );
+  const terms = vipHandoverTerms(phase.instances);
+  const windows = releases.map(({ atMs }) => windowAfter(atMs, sumOfTermsMs(terms)));
   const because = "keepalived's check may reach the lost apiserver through the balancer, and move the VIP";
-  return [{ terms: vipHandoverTerms(phase.instances), times, because, isHandover: true }];
+  return [{ terms, windows, because, isHandover: true }];
 }
 
 /** Returns the time from the start of the last failing check until its host has the VIP again. */

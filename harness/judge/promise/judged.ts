@@ -5,7 +5,6 @@ import { memoize } from '../../util/memoize.ts';
 import { formatVerdictTime } from '../../util/text.ts';
 import { drillPlanOf } from '../timeline/drill-view.ts';
 import { scenarioPhases } from './expectations/predictions.ts';
-import { overloadPeriods } from '../timeline/measurement/machine.ts';
 import { isGapExplained, samplersOf } from '../timeline/measurement/samplers.ts';
 import { faultLifecycles, probeSeriesOf } from '../timeline/scenario-view.ts';
 import { hasNoSamplesInPhase, type PromiseVerdict } from './promise-verdict.ts';
@@ -14,7 +13,7 @@ import { probesSingleHost, type DesignPromise } from './promise.ts';
 import { promisesForSeries } from './promises.ts';
 import type { PromiseResult } from '../result/promises.ts';
 import { excuseUnreadyButServing } from './served-unready.ts';
-import { judgeIgnoringLabStalls, type PromiseVerdictWithStalls } from './stalls-of-lab.ts';
+import { judgeUnderLoad, type PromiseVerdictWithStalls } from './under-load.ts';
 
 export interface JudgedPromise extends PromiseVerdictWithStalls {
   readonly part: SeriesInPhase;
@@ -26,7 +25,6 @@ export const judgedPromises = memoize(
   (record: ScenarioRecord): readonly JudgedPromise[] => {
     if (drillPlanOf(record)) return [];
     const phases = scenarioPhases(record);
-    const starved = overloadPeriods(record);
     return probeSeriesOf(record)
       .filter(({ definition }) => definition.capability !== 'control')
       .flatMap((series) => {
@@ -41,7 +39,7 @@ export const judgedPromises = memoize(
               `no promise for ${part.definition.name} at ${formatVerdictTime(part.phase.fromMs)}`,
             );
           const judge = (one: SeriesInPhase): PromiseVerdictWithStalls =>
-            judgeIgnoringLabStalls(record, one, promised, starved);
+            judgeUnderLoad(record, one, promised);
           const promiseVerdict = passIfClientsWereServed(judge(part), servedParts?.[index], judge);
           const judged = excuseStoppedSampler(record, { ...promiseVerdict, part, promised });
           return { ...judged, ...discountBaselineFailures(judged, index, parts) };

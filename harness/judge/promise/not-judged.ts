@@ -152,6 +152,6 @@ function unjudgedSlowAnswers(promises: readonly JudgedPromise[]): UnjudgedSubjec
     stalls.map(({ lowerMs }) => lowerMs + definition.timeoutMs),
   );
   if (lengthsMs.length === 0) return [];
-  const why = `answers were slow for up to ${formatVerdictTime(Math.max(...lengthsMs))} while the lab kept all cores of its machine busy; use more cores`;
+  const why = `answers were slow for up to ${formatVerdictTime(Math.max(...lengthsMs))} while no core of the machine was free; use more cores`;
   return [{ what: 'slow answers', why }];
 }

@@ -1,15 +1,14 @@
 // Judges whether the samples of one series keep the promise of one phase.
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
-import type { FailureKind, Sample } from '../../record/events.ts';
+import type { FailureKind } from '../../record/events.ts';
 import { ALWAYS_MERGED_PAUSE_MS } from '../../record/failure-groups.ts';
 import { formatVerdictTimeRange, decimalsToTellFromLimit, formatVerdictTime } from '../../util/text.ts';
 import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from './expectations/comparison-of-states.ts';
 import type { ScenarioPhase } from './expectations/predictions.ts';
-import { type BusyCpuPeriod, inconclusiveIfOverloaded } from '../timeline/measurement/machine.ts';
 import { outagesWithin } from '../timeline/outages.ts';
 import { longestOutageOf, type Streak } from '../timeline/streaks.ts';
-import { spansOverlap, type Span } from '../timeline/span.ts';
+import type { Span } from '../timeline/span.ts';
 import { type DurationBounds, judgeAgainstLimit, VERDICTS } from '../result/verdict.ts';
 import { judgeExpectedLoss } from './expected-loss.ts';
 import type { SeriesInPhase } from './series-in-phase.ts';
@@ -23,11 +22,7 @@ export interface PromiseVerdict extends ExpectationResult {
   readonly broken?: readonly PromiseVerdict[];
 }
 
-export function judgePromise(
-  part: SeriesInPhase,
-  promised: DesignPromise,
-  starved: readonly BusyCpuPeriod[],
-): PromiseVerdict {
+export function judgePromise(part: SeriesInPhase, promised: DesignPromise): PromiseVerdict {
   const longest = longestOutageOf(part.streaks);
   const figure = longest && toJudgedOutage(part, longest);
   switch (promised.kind) {
@@ -36,7 +31,7 @@ export function judgePromise(
     case 'loss':
       return { ...judgeExpectedLoss(part, promised), figure };
     case 'limits':
-      return judgeOutageLimits(part, promised, starved);
+      return judgeOutageLimits(part, promised);
   }
 }
 
@@ -53,18 +48,17 @@ function toJudgedOutage(
   };
 }
 
-function judgeOutageLimits(
-  part: SeriesInPhase,
-  limits: LimitsPromise,
-  starved: readonly BusyCpuPeriod[],
-): PromiseVerdict {
+function judgeOutageLimits(part: SeriesInPhase, limits: LimitsPromise): PromiseVerdict {
   const { definition, phase, samples, streaks } = part;
   const { name } = definition;
   if (phase.kind === 'fault' && hasNoSamplesInPhase(part)) {
     // A fault can be healed before the next sample is due.
     const isShort = phase.untilMs - phase.since.toMs < definition.intervalMs + definition.timeoutMs;
     const isDoubtful =
-      !isShort || (CAPABILITIES_THROUGH_VIP.has(definition.capability) && phase.endsWith === 'record');
+      !isShort ||
+      (CAPABILITIES_THROUGH_VIP.has(definition.capability) &&
+        phase.endsWith === 'record' &&
+        phase.fault !== undefined);
     return {
       verdict: isDoubtful ? 'inconclusive' : undefined,
       text: `${name} has no samples during the fault`,
@@ -76,7 +70,7 @@ function judgeOutageLimits(
   const recoveries = new Map<Streak, PromiseVerdict>();
   for (const outage of streaks) {
     if (!deadline || outage.startMs - (outage.uncertaintyMs ?? 0) > deadlineEndMs(deadline)) continue;
-    const recovery = judgeRecovery(part, outage, deadline, starved);
+    const recovery = judgeRecovery(part, outage, deadline);
     // A short outage that only happens to cross the deadline or the end of the record is judged by its length, like any later outage.
     const earliestDueMs = deadline.since.fromMs + deadline.withinMs;
     const crosses =
@@ -85,12 +79,10 @@ function judgeOutageLimits(
       (outage.upperMs ?? Infinity) <= limits.longestMs;
     if (recovery.verdict === 'pass' || !crosses) recoveries.set(outage, recovery);
   }
-  const singly = streaks.map(
-    (outage) => recoveries.get(outage) ?? judgeOutageLength(part, outage, limits, starved),
-  );
+  const singly = streaks.map((outage) => recoveries.get(outage) ?? judgeOutageLength(part, outage, limits));
   // An outage that is too long by itself is not reported again as a sum.
   const others = streaks.filter((_, index) => singly[index]?.verdict !== 'fail');
-  const judged = [...singly, ...judgeTotalOutage(part, others, limits, starved)];
+  const judged = [...singly, ...judgeTotalOutage(part, others, limits)];
   const rank = ({ verdict }: PromiseVerdict): number =>
     verdict === undefined ? 0.5 : VERDICTS.indexOf(verdict);
   const sorted = judged.toSorted(
@@ -113,14 +105,9 @@ function describeLimitTerms({ measured }: PromiseVerdict): string[] {
 }
 
 /** Judges an outage that begins before the deadline. Such an outage is measured from the fault or from its healing. */
-function judgeRecovery(
-  part: SeriesInPhase,
-  outage: Streak,
-  deadline: RecoveryDeadline,
-  starved: readonly BusyCpuPeriod[],
-): PromiseVerdict {
+function judgeRecovery(part: SeriesInPhase, outage: Streak, deadline: RecoveryDeadline): PromiseVerdict {
   const { since, withinMs, after, terms } = deadline;
-  const { startMs, lastFailedMs, endMs = Infinity, failureKinds, uncertaintyMs = 0 } = outage;
+  const { lastFailedMs, endMs = Infinity, failureKinds, uncertaintyMs = 0 } = outage;
   const isOpen = outage === part.open;
   // The injection is timestamped by holdfast's clock, the samples by the sampler's.
   const lowerMs = Math.max(0, lastFailedMs - since.toMs - uncertaintyMs);
@@ -149,15 +136,9 @@ function judgeRecovery(
   const recovery = isOpen
     ? `had not recovered ${formatVerdictTime(lowerMs, decimals)}`
     : `recovered ${formatVerdictTimeRange(lowerMs, measured.upperMs, decimals)}`;
-  const time = { fromMs: Math.min(startMs, since.fromMs), toMs: lastFailedMs };
   return {
     ...seen,
-    verdict: inconclusiveIfOverloaded(
-      judgeAgainstLimit(measured, withinMs),
-      starved,
-      time,
-      lowerMs - withinMs,
-    ),
+    verdict: judgeAgainstLimit(measured, withinMs),
     text: `${recovery} after the ${after} (${describeFailureKinds(failureKinds)}); the design allows ${formatVerdictTime(withinMs, decimals)}`,
   };
 }
@@ -221,10 +202,9 @@ function judgeOutageLength(
   part: SeriesInPhase,
   outage: Streak,
   { longestMs, terms, mayBeLost }: LimitsPromise,
-  starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict {
   const { phase, definition } = part;
-  const { startMs, lastFailedMs, lowerMs, upperMs, failureKinds } = outage;
+  const { startMs, lowerMs, upperMs, failureKinds } = outage;
   const figure = toJudgedOutage(part, outage, longestMs);
   const measured = {
     of: 'length',
@@ -252,18 +232,15 @@ function judgeOutageLength(
   if (outage === part.open && phase.kind === 'fault' && isMost && lowerMs <= longestMs) {
     return { ...seen, ...judgeTruncatedOutage(part, 'fault', phase.untilMs - phase.since.toMs, longestMs) };
   }
-  const time = { fromMs: startMs, toMs: lastFailedMs };
   // A limit of one request timeout includes no allowance for probe intervals, so it is compared with the lower bound. Otherwise a slower
   // sampling rate would tolerate less (test/fixtures/runs/cases/two-writes-time-out.jsonl.gz).
   const mostMs = longestMs === definition.timeoutMs ? lowerMs : upperMs;
   const decimals = decimalsToTellFromLimit(longestMs, lowerMs, figure.upperMs);
   return {
     ...seen,
-    verdict: inconclusiveIfOverloaded(
-      judgeAgainstLimit(outlastsRecord(part, outage) ? { lowerMs } : { lowerMs, upperMs: mostMs }, longestMs),
-      starved,
-      time,
-      lowerMs - longestMs,
+    verdict: judgeAgainstLimit(
+      outlastsRecord(part, outage) ? { lowerMs } : { lowerMs, upperMs: mostMs },
+      longestMs,
     ),
     text: `was down for ${formatVerdictTimeRange(lowerMs, figure.upperMs, decimals)}, starting ${describeTimeInPhase(phase, startMs)} (${describeFailureKinds(failureKinds)}); the design allows ${formatVerdictTime(longestMs, decimals)}`,
   };
@@ -281,7 +258,6 @@ function judgeTotalOutage(
   part: SeriesInPhase,
   outages: readonly Streak[],
   { totalMs, deadline, terms }: LimitsPromise,
-  starved: readonly BusyCpuPeriod[],
 ): PromiseVerdict[] {
   const { definition, phase } = part;
   const lateMs = deadline ? deadlineEndMs(deadline) : -Infinity;
@@ -295,21 +271,18 @@ function judgeTotalOutage(
   if (startMs === undefined || toMs === undefined) return [];
   // A single outage counts from its first failure to its last, as it does for the limit on single outages.
   const isSingle = outages.filter(({ lastFailedMs }) => lastFailedMs >= startMs).length === 1;
-  const sumOf = (some: readonly Sample[]): number => (some.length - Number(isSingle)) * definition.intervalMs;
-  if (sumOf(failed) <= totalMs) return [];
-  const undisturbed = failed.filter(
-    ({ atMs }) => !starved.some((busy) => spansOverlap(busy, { fromMs: atMs, toMs: atMs })),
-  );
+  const sumMs = (failed.length - Number(isSingle)) * definition.intervalMs;
+  if (sumMs <= totalMs) return [];
   // Only the failures after the deadline count, but the explanation also says when the first outage began.
   const fromMs = part.streaks[0]?.startMs ?? startMs;
   const all = part.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
   const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
-  const sum = { lowerMs: sumOf(failed), upperMs: sumOf(failed), limitMs: totalMs };
+  const sum = { lowerMs: sumMs, upperMs: sumMs, limitMs: totalMs };
   const measured = { ...sum, of: 'sum', terms: terms.totalMs } as const;
   const decimals = decimalsToTellFromLimit(totalMs, sum.lowerMs);
   return [
     {
-      verdict: sumOf(undisturbed) > totalMs ? 'fail' : 'inconclusive',
+      verdict: 'fail',
       text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${formatVerdictTime(toMs - fromMs)}, starting ${describeTimeInPhase(phase, fromMs)}; ${counted} stand for ${formatVerdictTime(sum.lowerMs, decimals)}, and the design allows ${formatVerdictTime(totalMs, decimals)}`,
       moment: trimStrayFailures(part, { fromMs: startMs, toMs }, totalMs),
       figure: { ...sum, isSum: true },

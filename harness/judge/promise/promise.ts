@@ -8,15 +8,25 @@ import type { Span } from '../timeline/span.ts';
 
 export type DesignPromise = LimitsPromise | LossPromise | UnjudgedPromise;
 
-/** A promise that outages stay within limits. Any request may fail until the deadline, and the other limits apply afterwards. */
-export interface LimitsPromise {
-  readonly kind: 'limits';
-  readonly deadline?: RecoveryDeadline | undefined;
+export interface OutageLimits {
   readonly longestMs: number;
   /** The limit for all failures together, counted as failed requests × probe interval. */
   readonly totalMs: number;
   readonly terms: { readonly longestMs: TimeLimitTerms; readonly totalMs: TimeLimitTerms };
   readonly because: string;
+}
+
+/** The limits for the requests of a part of a phase. */
+export interface LimitsInTime extends OutageLimits {
+  readonly appliesAt: (atMs: number) => boolean;
+}
+
+/** A promise that outages stay within limits. Any request may fail until the deadline, and the other limits apply afterwards. */
+export interface LimitsPromise extends OutageLimits {
+  readonly kind: 'limits';
+  readonly deadline?: RecoveryDeadline | undefined;
+  /** The stricter limits within each window, and outside all of them. Empty if the phase has no allowance. */
+  readonly inTime: readonly LimitsInTime[];
   /**
    * Why the faults may take the capability away until they are healed. If set, an outage that the healing ends within the limit is not
    * judged.
@@ -57,10 +67,10 @@ export function makeRecoveryDeadline(
   return { after, since: phase.since, withinMs: sumOfTermsMs(terms), terms, because };
 }
 
-/** An outage that the promise allows at any time of the phase. */
+/** An outage that the promise allows once in each window. */
 export interface OutageAllowance {
   readonly terms: TimeLimitTerms;
-  readonly times: number;
+  readonly windows: readonly Span[];
   /**
    * Set if the outage only breaks open connections. For a probe with new connections, only requests in flight then count towards the total.
    */

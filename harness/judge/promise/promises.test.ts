@@ -187,19 +187,6 @@ describe('behind a balancer whose timers are unknown', () => {
   });
 });
 
-test('a busy machine excuses no more than the time in which it was busy', () => {
-  const verdictWith = (isBusy: (atMs: number) => boolean): unknown => {
-    const events = changed('machine', (event) =>
-      isBusy(event.atMs) ? { ...event, busyCores: 1.98, labCores: 0.9 } : event,
-    );
-    return promiseIn(downAt([[76_000, 92_000]], events), 'return').verdict;
-  };
-  expect([verdictWith(() => true), verdictWith((atMs) => atMs > 80_000 && atMs <= 85_000)]).toEqual([
-    'inconclusive',
-    'fail',
-  ]);
-});
-
 // In this real upgrade, the VIP returned to the first node 68 s after the drain, while kubeadm was still at work there.
 test.each([
   ['4 s when the VIP returns', 66_000, 4_000, 'pass'],

@@ -1,17 +1,20 @@
 // Makes a promise for every phase of a series, so that every moment of the record has a limit, or a reason why it has none.
 import { hasVipHolder } from '../../domain/facts.ts';
 import { capabilityMeasuredBy, type CapabilityPrediction } from '../../model/prediction.ts';
-import { slowestTerms, sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
+import { sumOfTermsMs } from '../../model/time-limit.ts';
 import { MAX_ETCD_CHECK_DELAY_MS } from '../../model/timers.ts';
 import { FALLBACK_LIMIT_TERMS } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
 import { ALWAYS_MERGED_PAUSE_MS } from '../../record/failure-groups.ts';
 import type { ScenarioPhase } from './expectations/predictions.ts';
-import { probeDetectionTerms, probeSeriesOf, type ProbeSeries } from '../timeline/scenario-view.ts';
+import { probeSeriesOf, type ProbeSeries } from '../timeline/scenario-view.ts';
+import type { Span } from '../timeline/span.ts';
 import { vipHoldersAt } from '../timeline/vip-view.ts';
 import { allowancesForChecksThroughBalancer } from './check-through-balancer.ts';
 import { mustFailUntilMs } from './end-of-hang.ts';
+import { makeLimitsPromise } from './outage-limits.ts';
+import { allowancesForPodNetworkStart } from './pod-network-start.ts';
 import {
   type OutageAllowance,
   type RecoveryDeadline,
@@ -23,14 +26,8 @@ import {
   type PromiseContext,
 } from './promise.ts';
 import { deadlineAfterHealing, readyTimesByHost } from './recovery-deadline.ts';
-import { allowancesForHostReturn, countVipHandovers, countVipFailbacks } from './return-costs.ts';
+import { allowancesForHostReturn, vipFailbacksMs, vipHandoverWindows } from './return-costs.ts';
 import { staleConntrackAllowances } from './stale-connections.ts';
-
-/**
- * This share of the requests may always fail, in addition to one outage shorter than the timeout. Clients that retry do not notice such
- * failures.
- */
-const TOLERATED_FAILURE_SHARE = 0.02;
 
 /** Returns one promise for each phase. */
 export function promisesForSeries(
@@ -81,7 +78,7 @@ function promiseForPhase(
   if (works === undefined && !atWorst && mayBeLost !== undefined) {
     const interruption = {
       terms: FALLBACK_LIMIT_TERMS,
-      times: 1,
+      windows: [whileInForce(subject)],
       because: `the design may not survive this fault: at worst, ${mayBeLost}`,
     };
     return { ...makeLimitsPromise(subject, earlier, [interruption], undefined), mayBeLost };
@@ -108,6 +105,7 @@ function promiseForPhase(
     ...allowancesForHostReturn(subject),
     ...allowancesForChecksThroughBalancer(subject),
     ...staleConntrackAllowances(subject),
+    ...allowancesForPodNetworkStart(subject),
   ];
   return makeLimitsPromise(
     subject,
@@ -123,53 +121,19 @@ function allowancesDuringFault(subject: PromiseContext): readonly OutageAllowanc
   // A host that gets the VIP back can be lost again (test/fixtures/runs/cases/holder-lost-again-and-again.jsonl.gz).
   if (atWorst.kind === 'lost host') {
     const { record, phase } = subject;
+    const inForce = whileInForce(subject);
     const formerHolders = [...phase.inForce, ...phase.recovering].flatMap(({ beganMs }) =>
       vipHoldersAt(record, beganMs),
     );
-    return [{ ...atWorst, times: 1 + countVipFailbacks(subject, formerHolders) }];
+    const failbacks = vipFailbacksMs(subject, formerHolders).map((atMs) => ({ ...inForce, fromMs: atMs }));
+    return [{ ...atWorst, windows: [inForce, ...failbacks] }];
   }
-  return [{ ...atWorst, times: countVipHandovers(subject, true), isHandover: true }];
+  return [{ ...atWorst, windows: vipHandoverWindows(subject, atWorst.ms, true), isHandover: true }];
 }
 
-function makeLimitsPromise(
-  { series: { definition }, phase }: PromiseContext,
-  deadlines: readonly (RecoveryDeadline | undefined)[],
-  allowances: readonly OutageAllowance[],
-  because: string | undefined,
-): LimitsPromise {
-  const { timeoutMs } = definition;
-  const [deadline] = deadlines
-    .filter((one) => one !== undefined)
-    .toSorted((one, other) => deadlineEndMs(other) - deadlineEndMs(one));
-  const granted = allowances.filter(({ times }) => times > 0);
-  const notice = probeDetectionTerms(definition);
-  const restMs = Math.max(
-    0,
-    phase.untilMs - Math.max(phase.fromMs, deadline ? deadlineEndMs(deadline) : -Infinity),
-  );
-  const reasons = [deadline?.because ?? because, ...granted.map((one) => one.because)];
-  const costOf = ({ terms, times, isHandover }: OutageAllowance): TimeLimitTerms => {
-    const once =
-      isHandover && definition.connection === 'new'
-        ? limitTerm('requests under way at a change of holder', sumOfTermsMs(notice))
-        : [...terms, ...notice];
-    return times === 1 ? once : once.map(({ name, ms }) => ({ name: `${times} × ${name}`, ms: times * ms }));
-  };
-  const timeout = limitTerm('request timeout', timeoutMs);
-  const longest = slowestTerms(timeout, ...granted.map(({ terms }) => [...terms, ...notice]));
-  const tolerated = limitTerm(
-    `${100 * TOLERATED_FAILURE_SHARE} % of the time`,
-    TOLERATED_FAILURE_SHARE * restMs,
-  );
-  const total = slowestTerms(longest, [...granted.flatMap(costOf), ...timeout, ...tolerated]);
-  return {
-    kind: 'limits',
-    deadline,
-    longestMs: sumOfTermsMs(longest),
-    totalMs: sumOfTermsMs(total),
-    terms: { longestMs: longest, totalMs: total },
-    because: reasons.filter((one) => one !== undefined).join('; ') || 'nothing disturbs clients',
-  };
+/** A host that is slow or partly cut off can fail its clients at any time until the healing. */
+function whileInForce({ phase }: PromiseContext): Span {
+  return { fromMs: phase.fromMs, toMs: phase.untilMs };
 }
 
 /**

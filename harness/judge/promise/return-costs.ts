@@ -1,7 +1,7 @@
-// Computes the outages that are allowed when a host comes back and takes the VIP or serves again. An outage is allowed only if the record
-// shows the event that causes it.
+// Computes the outages that are allowed when a host comes back and takes the VIP or serves again. An outage is allowed only in the window
+// that the recorded event opens.
 import { hasVrrp, isApiServedByVipHolder } from '../../domain/facts.ts';
-import { sumOfTermsMs, limitTerm } from '../../model/time-limit.ts';
+import { sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
 import { DEAD_CONNECTION_TIMEOUT_TERMS } from '../../model/timers.ts';
 import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
@@ -17,6 +17,7 @@ import {
 } from '../timeline/scenario-view.ts';
 import { spanLengthMs, type Span } from '../timeline/span.ts';
 import { arpTimelineOf, vipHoldersAt } from '../timeline/vip-view.ts';
+import { isInWindow, windowAfter } from '../timeline/window.ts';
 import type { OutageAllowance, PromiseContext } from './promise.ts';
 import {
   healingSpan,
@@ -36,7 +37,8 @@ export function allowancesForHostReturn(subject: PromiseContext): readonly Outag
   // The former holder cannot close the kubelets' connections (test/fixtures/runs/cases/pods-pending-after-a-late-failback.jsonl.gz).
   if (task === 'new-pod' && subject.phase.kind === 'return') {
     const because = 'kubelets must connect again when the VIP returns';
-    return [{ terms: DEAD_CONNECTION_TIMEOUT_TERMS, times: countVipFailbacks(subject), because }];
+    const terms = DEAD_CONNECTION_TIMEOUT_TERMS;
+    return [{ terms, windows: vipFailbackWindows(subject, terms), because }];
   }
   if (!CAPABILITIES_THROUGH_VIP.has(capability)) return [];
   return [
@@ -51,30 +53,33 @@ function phaseSpanWithMargin({ phase }: PromiseContext): Span {
   return { fromMs: phase.fromMs - PHASE_MARGIN_MS, toMs: phase.untilMs + PHASE_MARGIN_MS };
 }
 
-function isWithinSpan(atMs: number, { fromMs, toMs }: Span): boolean {
-  return atMs >= fromMs && atMs <= toMs;
-}
-
 /**
- * Counts how often the VIP moved to the target of an earlier fault.
+ * Returns when the VIP moved to the target of an earlier fault.
  * @param hosts if given, only moves to these hosts count
  */
-export function countVipFailbacks(subject: PromiseContext, hosts?: readonly string[]): number {
-  const { record } = subject;
-  return eventsOfType(record.events, 'vip.address').filter(
-    ({ host, present, source, atMs }) =>
-      present &&
-      source === 'event' &&
-      (hosts?.includes(host) ?? true) &&
-      isWithinSpan(atMs, phaseSpanWithMargin(subject)) &&
-      injectedFaults(record).some(
-        ({ prepared, injected }) => injected.toMs < atMs && prepared.target.split(',').includes(host),
-      ),
-  ).length;
+export function vipFailbacksMs(subject: PromiseContext, hosts?: readonly string[]): readonly number[] {
+  const wasHit = ({ host, atMs }: VipAddressEvent): boolean =>
+    injectedFaults(subject.record).some(
+      ({ prepared, injected }) => injected.toMs < atMs && prepared.target.split(',').includes(host),
+    );
+  return vipTakeovers(subject)
+    .filter((one) => (hosts?.includes(one.host) ?? true) && wasHit(one))
+    .map(({ atMs }) => atMs);
+}
+
+function vipFailbackWindows(subject: PromiseContext, timer: TimeLimitTerms): readonly Span[] {
+  return vipFailbacksMs(subject).map((atMs) => windowAfter(atMs, sumOfTermsMs(timer)));
+}
+
+function vipTakeovers(subject: PromiseContext): readonly VipAddressEvent[] {
+  return eventsOfType(subject.record.events, 'vip.address').filter(
+    ({ present, source, atMs }) =>
+      present && source === 'event' && isInWindow(atMs, phaseSpanWithMargin(subject)),
+  );
 }
 
 /** Returns the times at which the target of a healed fault took the VIP, or another host gave it up. */
-function vipFailbackTimesMs({ record, phase }: PromiseContext): readonly number[] {
+function vipReturnTimesMs({ record, phase }: PromiseContext): readonly number[] {
   return eventsOfType(record.events, 'vip.address')
     .filter(({ source, atMs }) => source === 'event' && atMs >= phase.fromMs && atMs <= phase.untilMs)
     .filter(
@@ -84,24 +89,26 @@ function vipFailbackTimesMs({ record, phase }: PromiseContext): readonly number[
 }
 
 /**
- * Counts how often clients were sent to another VIP holder.
+ * Returns a window for each time that clients were sent to another VIP holder.
  * @param isSplit whether two hosts keep announcing the VIP
  */
-export function countVipHandovers(subject: PromiseContext, isSplit: boolean): number {
+export function vipHandoverWindows(subject: PromiseContext, timerMs: number, isSplit: boolean): Span[] {
   const time = phaseSpanWithMargin(subject);
-  const taken = eventsOfType(subject.record.events, 'vip.address').filter(
-    ({ present, source, atMs }) => present && source === 'event' && isWithinSpan(atMs, time),
-  );
+  const windowsOf = (timesMs: readonly number[]): Span[] => timesMs.map((atMs) => windowAfter(atMs, timerMs));
+  const takenMs = vipTakeovers(subject).map(({ atMs }) => atMs);
   const entries = eventsOfType(subject.record.events, 'arp.entry').filter(({ host }) => host !== undefined);
   if (entries.length === 0) {
-    return (
-      taken.length + (isSplit ? Math.ceil((2 * (time.toMs - time.fromMs)) / garpIntervalMs(subject)) : 0)
-    );
+    // Without ARP entries, the record does not show when the announcements of two holders arrived.
+    const announcements = isSplit ? Math.ceil((2 * spanLengthMs(time)) / garpIntervalMs(subject)) : 0;
+    return [...windowsOf(takenMs), ...Array.from({ length: announcements }, () => time)];
   }
-  const changes = entries.filter(
-    ({ host, atMs }, index) => index > 0 && host !== entries[index - 1]?.host && isWithinSpan(atMs, time),
-  );
-  return Math.max(changes.length, isSplit ? taken.length : countVipFailbacks(subject));
+  const changesMs = entries
+    .filter(
+      ({ host, atMs }, index) => index > 0 && host !== entries[index - 1]?.host && isInWindow(atMs, time),
+    )
+    .map(({ atMs }) => atMs);
+  const movesMs = isSplit ? takenMs : vipFailbacksMs(subject);
+  return windowsOf(changesMs.length >= movesMs.length ? changesMs : movesMs);
 }
 
 /** Returns the longest time between two gratuitous ARPs of a holder, or Infinity if the holder does not repeat them. */
@@ -140,21 +147,26 @@ function isRecoveringFromVipSplit({ record, phase }: PromiseContext): boolean {
 function vipFailbackAllowance(subject: PromiseContext): OutageAllowance | undefined {
   const { record, phase, prediction } = subject;
   const because = 'connections break when the VIP returns';
+  const terms = vipHandoverTerms(phase.instances);
   if (phase.recovering.length > 0 && (hasVrrp(record.run.topology) || isRecoveringFromVipSplit(subject))) {
-    const times =
-      countVipHandovers(subject, false) ||
-      Number(isRecoveringFromVipSplit(subject) && !arpTimelineOf(record));
-    return { terms: vipHandoverTerms(phase.instances), times, because, isHandover: true };
+    const seen = vipHandoverWindows(subject, sumOfTermsMs(terms), false);
+    const isUnseen = seen.length === 0 && isRecoveringFromVipSplit(subject) && !arpTimelineOf(record);
+    const windows = isUnseen ? [recoveryWindow(subject, sumOfTermsMs(terms))] : seen;
+    return { terms, windows, because, isHandover: true };
   }
   if (!hasVrrp(record.run.topology)) return undefined;
   // During a maintenance step, kubeadm may still be working on the host that gets the VIP back
   // (test/fixtures/runs/recorded/v1.33.4-upgrade-control-plane.jsonl.gz).
   const step = phase.fault?.prepared.changes ? prediction.terms : [];
-  const times = countVipFailbacks(subject);
-  const terms = vipHandoverTerms(phase.instances);
   return sumOfTermsMs(step) > sumOfTermsMs(terms)
-    ? { terms: step, times, because }
-    : { terms, times, because, isHandover: true };
+    ? { terms: step, windows: vipFailbackWindows(subject, step), because }
+    : { terms, windows: vipFailbackWindows(subject, terms), because, isHandover: true };
+}
+
+/** Returns the window from the start of the phase until the cluster is steady. */
+function recoveryWindow({ record, phase }: PromiseContext, timerMs: number): Span {
+  const steadyMs = Math.max(...phase.recovering.map((fault) => steadyAfterMs(record, healingSpan(fault))));
+  return windowAfter({ fromMs: phase.fromMs, toMs: steadyMs }, timerMs);
 }
 
 /**
@@ -206,7 +218,7 @@ function endOfSplitAllowances(subject: PromiseContext): readonly OutageAllowance
       const bothMs = isInFailover ? sinceMs : Math.min(sinceMs, sumOfTermsMs(handover));
       return {
         terms: [...limitTerm('both hosts have the VIP', bothMs), ...untilAnnounced],
-        times: 1,
+        windows: [windowAfter(wait.fromMs, sumOfTermsMs(untilAnnounced), bothMs)],
         because,
       };
     });
@@ -231,14 +243,15 @@ function etcdReconnectionAllowance(subject: PromiseContext): OutageAllowance | u
   const { record, phase, series } = subject;
   const isDirect = isApiServedByVipHolder(record.run.topology);
   if (series.definition.capability === 'api') return undefined;
-  const backMs = isDirect ? vipFailbackTimesMs(subject)[0] : phase.fromMs;
+  const backMs = isDirect ? vipReturnTimesMs(subject)[0] : phase.fromMs;
   const cutOff = phase.recovering.filter(({ effect }) => effect?.cuts !== undefined);
   const ms = Math.max(
     0,
     ...cutOff.map((one) => healingSpan(one).toMs + etcdReconnectMs(one) - (backMs ?? Infinity)),
   );
   const because = 'an apiserver that was cut off may need as long again to reach etcd';
-  return ms > 0 ? { terms: limitTerm(ETCD_RECONNECTION_TERM_NAME, ms), times: 1, because } : undefined;
+  if (backMs === undefined || ms === 0) return undefined;
+  return { terms: limitTerm(ETCD_RECONNECTION_TERM_NAME, ms), windows: [windowAfter(backMs, ms)], because };
 }
 
 /**
@@ -251,7 +264,7 @@ function apiserverRejoinAllowance({
   predictionUnder,
 }: PromiseContext): OutageAllowance | undefined {
   if (isApiServedByVipHolder(record.run.topology)) return undefined;
-  const costsMs = phase.recovering.map((fault) => {
+  const starts = phase.recovering.map((fault) => {
     const healing = healingSpan(fault);
     const isHit = (host = ''): boolean =>
       [...phase.inForce, ...phase.recovering].some((one) => mayStopApiserver(record, one, host));
@@ -269,16 +282,15 @@ function apiserverRejoinAllowance({
     const startedMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs);
     const endMs = Math.min(startedMs, steadyAfterMs(record, healing), ...othersFailMs);
     const lost = predictionUnder(fault);
-    return Math.min(endMs - phase.fromMs, (lost && allowedOutageMs(lost)) ?? 0);
+    return { endMs, costMs: Math.min(endMs - phase.fromMs, (lost && allowedOutageMs(lost)) ?? 0) };
   });
-  const ms = Math.max(0, ...costsMs);
-  return ms > 0
-    ? {
-        terms: limitTerm('start of the apiserver', ms),
-        times: 1,
-        because: 'a balancer may use an apiserver that is not ready yet',
-      }
-    : undefined;
+  const costly = starts.filter(({ costMs }) => costMs > 0);
+  if (costly.length === 0) return undefined;
+  return {
+    terms: limitTerm('start of the apiserver', Math.max(...costly.map(({ costMs }) => costMs))),
+    windows: [{ fromMs: phase.fromMs, toMs: Math.max(...costly.map(({ endMs }) => endMs)) }],
+    because: 'a balancer may use an apiserver that is not ready yet',
+  };
 }
 
 function mayStopApiserver(record: ScenarioRecord, { prepared }: InjectedFault, host: string): boolean {

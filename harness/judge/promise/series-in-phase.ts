@@ -39,18 +39,33 @@ export function splitSeriesByPhase(
     const [before, after] = [all[first - 1], all[end]];
     const backMs = all.find((sample, at) => at >= end && sample.ok)?.atMs;
     first = end;
-    const edge = (atMs: number | undefined): { atMs: number; ok: true }[] =>
-      atMs === undefined ? [] : [{ atMs, ok: true }];
     const last = samples.at(-1);
     const streaks = streaksSplitAtDeadline(promises[index], phase, [
-      ...edge(before?.atMs ?? (samples[0] && samples[0].atMs - definition.intervalMs)),
+      ...successAt(before?.atMs ?? (samples[0] && samples[0].atMs - definition.intervalMs)),
       ...samples,
-      ...edge(after?.atMs ?? (last && last.atMs + definition.intervalMs)),
+      ...successAt(after?.atMs ?? (last && last.atMs + definition.intervalMs)),
     ]);
     // If requests succeed again only after the healing has begun, the healing may be the reason, so the streak counts as open.
     const isOpen = last?.ok === false && (phase.endsWith === 'return' || after?.ok !== true);
     return { definition, phase, samples, streaks, open: isOpen ? streaks.at(-1) : undefined, backMs };
   });
+}
+
+/** Returns the part as if these requests had succeeded. */
+export function withoutFailures(part: SeriesInPhase, isLeftOut: (failed: Sample) => boolean): SeriesInPhase {
+  const samples = part.samples.map((one) => (!one.ok && isLeftOut(one) ? { ...one, ok: true } : one));
+  const streaks = part.streaks.flatMap((streak) => {
+    const { startMs, lastFailedMs, lastGoodMs, endMs } = streak;
+    const own = samples.filter(({ atMs }) => atMs >= startMs && atMs <= lastFailedMs);
+    if (own.filter(({ ok }) => !ok).length === streak.failures) return streak;
+    return streaksOf([...successAt(lastGoodMs), ...own, ...successAt(endMs)]);
+  });
+  const isOpen = part.open !== undefined && samples.at(-1)?.ok === false;
+  return { ...part, samples, streaks, open: isOpen ? streaks.at(-1) : undefined };
+}
+
+function successAt(atMs: number | undefined): { atMs: number; ok: true }[] {
+  return atMs === undefined ? [] : [{ atMs, ok: true }];
 }
 
 /**

@@ -7,6 +7,7 @@ import { limitTerm } from '../../model/time-limit.ts';
 import { hostsDownOrFrozen } from '../../model/damage.ts';
 import { workerNames } from '../../model/workload.ts';
 import { injectedFaults } from '../timeline/scenario-view.ts';
+import { joinWindows, windowAfter } from '../timeline/window.ts';
 import type { OutageAllowance, PromiseContext } from './promise.ts';
 
 const CONNTRACK_SYN_SENT_MS = 120_000;
@@ -21,17 +22,19 @@ export function staleConntrackAllowances({
   const { capability, connection, timeoutMs } = series.definition;
   if (capability !== 'service' || connection !== 'new') return [];
   const workers = workerNames(record.run);
-  const hasLostWorker = injectedFaults(record).some(
-    ({ effect, beganMs, healingMs = Infinity }) =>
-      beganMs < phase.untilMs &&
-      healingMs > phase.fromMs - CONNTRACK_SYN_SENT_MS &&
-      hostsDownOrFrozen(effect).some((host) => workers.includes(host)),
+  const losses = injectedFaults(record)
+    .filter(({ effect }) => hostsDownOrFrozen(effect).some((host) => workers.includes(host)))
+    .map(({ beganMs, healingMs = Infinity }) =>
+      windowAfter({ fromMs: beganMs, toMs: healingMs }, CONNTRACK_SYN_SENT_MS),
+    );
+  const window = joinWindows(losses).findLast(
+    ({ fromMs, toMs }) => fromMs < phase.untilMs && toMs > phase.fromMs,
   );
-  if (!hasLostWorker) return [];
+  if (!window) return [];
   return [
     {
       terms: limitTerm('connections to a lost pod', timeoutMs),
-      times: ALLOWED_PORT_REUSE_BURSTS,
+      windows: Array.from({ length: ALLOWED_PORT_REUSE_BURSTS }, () => window),
       because: 'a connection that reuses a source port can still go to a lost pod',
     },
   ];

@@ -69,10 +69,10 @@ export const clientOutageSchema = z
       .optional()
       .describe('the share of requests that failed; absent if nearly all did'),
     end: z
-      .enum(['by itself', 'with the repair', 'not ended'])
+      .enum(['by itself', 'with the repair', 'with the boot', 'not ended'])
       .optional()
       .describe(
-        'unless it ended by itself, its length only says how long holdfast waited; absent in older results',
+        'unless it ended by itself, its length only says how long holdfast waited, or how quickly the host of a lab boots; absent in older results',
       ),
     repairMs: runTimestampSchema.optional().describe('when the repair that ended it began'),
     isCutOff: z.literal(true).optional().describe('set if the scenario was interrupted during it'),

@@ -1,6 +1,6 @@
 // Finds how an outage ended. Only an outage that ended by itself has a length that says something about the cluster.
 import type { FaultEffect, ScenarioRecord } from '../../record/events.ts';
-import { MAX_PAUSE_MS } from '../../record/failure-groups.ts';
+import { endingPauseMs } from '../../record/failure-groups.ts';
 import { drillPlanOf } from './drill-view.ts';
 import { eventsOfType, type InjectedFault, injectedFaults, type ProbeSeries } from './scenario-view.ts';
 import type { ClientOutage } from '../result/violations.ts';
@@ -11,7 +11,7 @@ const MAX_IN_FLIGHT_MS = 3_000;
 /** holdfast records that it has cleared stale ARP entries up to this long after it began to. */
 const ARP_FLUSH_MS = 1_000;
 
-export function toClientOutage(record: ScenarioRecord, series: ProbeSeries, outage: Outage): ClientOutage {
+export function endOfOutage(record: ScenarioRecord, series: ProbeSeries, outage: Outage): ClientOutage {
   const { startMs, endMs, lowerMs, upperMs } = outage;
   const seen = { startMs, lowerMs, upperMs, failedShare: partialFailureShare(outage) };
   // An interrupted scenario did not wait for the recovery.
@@ -38,7 +38,10 @@ function wasOpenAt(
   { definition, samples }: ProbeSeries,
   { startMs, endMs = Infinity, failures, samples: all }: Outage,
 ): boolean {
-  if (startMs > atMs - Math.min(definition.timeoutMs, MAX_IN_FLIGHT_MS) || endMs < atMs - MAX_PAUSE_MS)
+  if (
+    startMs > atMs - Math.min(definition.timeoutMs, MAX_IN_FLIGHT_MS) ||
+    endMs < atMs - endingPauseMs(definition)
+  )
     return false;
   if (endMs >= atMs || failures === all) return endMs >= atMs;
   const before = samples.filter((one) => one.atMs >= startMs && one.atMs < atMs);

@@ -22,11 +22,19 @@ test.each([1, 2, 5, 10, 20, 40])('a third of the requests, in bursts of %i, are 
   expect(others).toEqual([]);
 });
 
-test.each([100, 200, 500, 1_000, 2_000])(
+test.each([100, 200, 500, 1_000, 2_000, 5_000, 10_000])(
   'at an interval of %i ms, one failure in five is a disruption, and one in twenty is not',
   (intervalMs) => {
     expect(disruptionsIn(burst(1, 4).repeat(30), intervalMs)).toHaveLength(1);
     expect(new Set(lengthsOf(disruptionsIn(burst(1, 19).repeat(30), intervalMs)))).toEqual(new Set([0]));
+  },
+);
+
+test.each([500, 1_000, 2_000])(
+  'at %i ms, probes that fall into step with a balancer see one disruption',
+  (intervalMs) => {
+    const inStep = burst(1, 1).repeat(10) + burst(0, 21);
+    expect(disruptionsIn(inStep.repeat(3), intervalMs)).toHaveLength(1);
   },
 );
 

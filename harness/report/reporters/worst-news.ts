@@ -75,6 +75,8 @@ export function describeViolationAcceptance({ acceptance, disruption }: Violatio
   if (isWithin) return `accepted ${untilRepair ? 'until the repair' : `up to ${upTo}`}: ${reason}`;
   if (disruption?.end === 'with the repair')
     return 'it lasted until the repair, which only "upTo: repair" accepts';
+  if (disruption?.end === 'with the boot')
+    return 'it lasted until the boot, which only "upTo: repair" accepts';
   return `it lasted ${formatRoundedTime(lengthMs)}, and only ${upTo} are accepted`;
 }
 

@@ -25,6 +25,12 @@ const DESIGN_WEAKNESSES: readonly DesignWeakness[] = [
     isIn: (topology) => hasVrrp(topology) && topology.etcdServers === 'local',
   },
   {
+    cause: 'standbys-take-over-together',
+    scenarios: ['*'],
+    reason: 'the priorities of the standbys are so close that both can take the VIP',
+    isIn: hasVrrp,
+  },
+  {
     cause: 'holders-lose-each-other',
     scenarios: ['soak'],
     reason: 'the VIP has a longer prefix than its network',

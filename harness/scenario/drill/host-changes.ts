@@ -18,13 +18,15 @@ const PROGRAMS = [
   ...['k0s', 'k3s-server', 'k3s-agent', 'rke2', 'kubelite'],
 ];
 
-/** Prints "file" or "program", the age of the change in seconds, and the name. /etc comes first, because a package changes many files. */
+/** Prints "file", "program" or "boot", the age of the change in seconds, and the name. /etc comes first, because a package changes many files. */
 const PRINT_CHANGES_SCRIPT = `test -e ${MARKER} || exit 1
 now=$(date +%s.%N) uptime=$(cut -d ' ' -f 1 /proc/uptime)
+started() { awk -v uptime="$uptime" -v kind="$1" -v name="$2" -v hz="$(getconf CLK_TCK)" '{ printf "%s %.3f %s\\n", kind, uptime - $22 / hz, name }' "/proc/$3/stat"; }
+started boot init 1
 for name; do
   case " ${RELOADING_PROGRAMS.join(' ')} " in *" $name "*) which=-n ;; *) which=-o ;; esac
   pid=$(pgrep $which -x "$(printf %.15s "$name")") || continue
-  awk -v uptime="$uptime" -v name="$name" -v hz="$(getconf CLK_TCK)" '{ printf "program %.3f %s\\n", uptime - $22 / hz, name }' "/proc/$pid/stat"
+  started program "$name" "$pid"
 done
 find /etc /var/lib/kubelet/*.yaml /var/lib/kubelet/*.env /usr /opt -xdev \\( -path /etc/holdfast -o -path /opt/holdfast -o -name __pycache__ \\) -prune \\
   -o -cnewer ${MARKER} -printf '%C@ %p\\n' 2> /dev/null | head -n ${MAX_FILES_PER_HOST} |
@@ -70,11 +72,12 @@ export class HostChanges {
       atMs: this.#clock.now(),
       files: answers.flatMap((one) => one?.files ?? []),
       restarts: answers.flatMap((one) => one?.restarts.filter(({ atMs }) => atMs > sinceMs) ?? []),
+      boots: answers.flatMap((one) => one?.boots.filter(({ atMs }) => atMs > sinceMs) ?? []),
       unread: this.#hosts.flatMap((host) => (read.includes(host) ? [] : host.name)),
     };
   }
 
-  async #readHost(host: Host): Promise<Pick<HostsChanged, 'files' | 'restarts'>> {
+  async #readHost(host: Host): Promise<Record<'files' | 'restarts' | 'boots', HostChange[]>> {
     const askedMs = this.#clock.now();
     const { stdout } = await host.run(['sh', '-c', PRINT_CHANGES_SCRIPT, 'sh', ...PROGRAMS]);
     const listed = (kind: string): HostChange[] =>
@@ -83,6 +86,6 @@ export class HostChanges {
         name,
         atMs: askedMs - 1000 * Number(ageS),
       }));
-    return { files: listed('file'), restarts: listed('program') };
+    return { files: listed('file'), restarts: listed('program'), boots: listed('boot') };
   }
 }

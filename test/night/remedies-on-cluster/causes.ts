@@ -143,6 +143,10 @@ export const CAUSE_REMEDIES: Readonly<Record<string, CauseRemedy>> = {
     shownBy: ['v1.36.2-drop-vrrp-only'],
     follow: onMasters(`edit ${CONF} '/advert_int/a garp_master_refresh 10'`),
   },
+  'standbys-take-over-together': {
+    says: 'garp_lower_prio_delay 1',
+    follow: onMasters(`edit ${CONF} '/advert_int/a garp_lower_prio_delay 1'`),
+  },
   'brief-takeover': {
     says: 'garp_lower_prio_delay 1',
     follow: onMasters(`edit ${CONF} '/advert_int/a garp_lower_prio_delay 1'`),

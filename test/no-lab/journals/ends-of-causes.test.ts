@@ -45,6 +45,7 @@ const OUTAGES: Readonly<Record<string, Outage>> = {
   'second-holder-cannot-serve': ['cases/zone-cut-behind-haproxy', 'api-vip-new', 1, 57, 'api-access outage 1s'],
   'slow-etcd-leader': ['cases/leader-without-bandwidth', 'api-read-quorum', 1, 43],
   'slow-health-check': ['recorded/v1.33.4-upgrade', 'api-vip-new', 20, 36],
+  'standbys-take-over-together': ['cases/standbys-take-over-together', 'api-vip-new', 1, 16],
   'unreachable-pods-stay-ready': ['cases/workers-cut-apart', 'service-from-worker-2', 1, 206],
   'unreachable-webhook': ['recorded/v1.34.3-webhook', 'api-write', 0, 99],
   'vip-does-not-move': ['cases/keepalived-without-check', 'api-vip-reused', 0, 34],

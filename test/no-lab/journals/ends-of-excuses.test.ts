@@ -5,10 +5,10 @@ import { type JudgedPromise, judgedPromises } from '../../../harness/judge/promi
 import { judgePromise } from '../../../harness/judge/promise/promise-verdict.ts';
 import type { DesignPromise, PromiseContext } from '../../../harness/judge/promise/promise.ts';
 import { excuseUnreadyButServing } from '../../../harness/judge/promise/served-unready.ts';
-import { judgeIgnoringLabStalls } from '../../../harness/judge/promise/stalls-of-lab.ts';
+import { judgeUnderLoad } from '../../../harness/judge/promise/under-load.ts';
 import { staleConntrackAllowances } from '../../../harness/judge/promise/stale-connections.ts';
 import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
-import { probeSeriesOf } from '../../../harness/judge/timeline/scenario-view.ts';
+import { probeSeriesOf, recordEndMs } from '../../../harness/judge/timeline/scenario-view.ts';
 import { findOfflinePeriods, wasTakenWhileOffline } from '../../../harness/judge/timeline/unmeasured.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../../harness/record/events.ts';
 import { measuredLonger, onIdleMachine, RESET, secondsSinceFault, withSamples } from './lengthen.ts';
@@ -78,6 +78,39 @@ test.each([
   },
 );
 
+test.each(['cases/failover-behind-haproxy', 'scenarios/power-off-vip-holder'])(
+  'in %s, no allowance covers an outage half a minute after the steady state',
+  (journal) => {
+    const record = onIdleMachine(journalRecord(journal));
+    const lateS = secondsSinceFault(record, recordEndMs(record)) + 30;
+    expect(verdictOf(failing(measuredLonger(record, 60), 'api-vip-new', [lateS, lateS + 3]))).toBe('fail');
+  },
+);
+
+test('a pod may be unreachable only until the pod network on its node is ready', () => {
+  const record = onIdleMachine(caseRecord('pod-ready-before-its-network'));
+  const readyEarlier = changed(record, (event, atS) =>
+    event.type === 'pod' && event.owner === 'DaemonSet/calico-node' && atS > 160
+      ? { ...event, ready: true }
+      : event,
+  );
+  const later = failing(record, 'dns-from-worker-1', [190, 195]);
+  expect(
+    [record, readyEarlier, later].map((one) => promiseAt(one, 'dns-from-worker-1', 170).verdict),
+  ).toEqual(['pass', 'fail', 'fail']);
+});
+
+test.each([
+  'cases/holder-with-expired-certificate',
+  'cases/endpoint-host-off',
+  'rollouts/apiservers-together',
+])('other work on the machine explains nothing in %s', (journal) => {
+  const busy = changed(journalRecord(journal), (event) =>
+    event.type === 'machine' ? { ...event, busyCores: event.cores, labCores: event.cores / 2 } : event,
+  );
+  expect(verdictOf(busy)).toBe('fail');
+});
+
 test('the return of the VIP lets new pods wait for a silent connection', () => {
   const record = measuredLonger(onIdleMachine(caseRecord('pods-pending-after-a-late-failback')), 60);
   expect([125, 145].map((toS) => verdictOf(failing(record, 'new-pod', [79, toS])))).toEqual(['pass', 'fail']);
@@ -146,7 +179,7 @@ test('a fault that the design may not survive excuses an outage only up to its l
   // The API was down for the last 11.9 s of this fault.
   const { part, promised } = promiseAt(journalRecord('scenarios/expired-certificates'), 'api-vip-new', 20);
   const verdicts = [12_500, 11_500].map(
-    (longestMs) => judgePromise(part, { ...promised, longestMs } as DesignPromise, []).verdict,
+    (longestMs) => judgePromise(part, { ...promised, longestMs } as DesignPromise).verdict,
   );
   expect(verdicts).toEqual([undefined, 'fail']);
 });
@@ -187,16 +220,15 @@ test('a change of network excuses failures from 30 s before it, and for 5 s afte
   expect(excused).toEqual([false, true, true, false]);
 });
 
-test('no stall is excused while a fault slows down a host that the clients need', () => {
+test('slow answers never pass while a fault slows down a host that the clients need', () => {
   const record = caseRecord('lab-without-free-cores');
   const { part, promised } = promiseAt(record, 'api-vip-reused', 77);
   const slowed = part.phase.predictions.map((one) => ({ ...one, works: undefined }));
   const verdicts = [part.phase.predictions, slowed].map(
     (predictions) =>
-      judgeIgnoringLabStalls(record, { ...part, phase: { ...part.phase, predictions } }, promised, [])
-        .verdict,
+      judgeUnderLoad(record, { ...part, phase: { ...part.phase, predictions } }, promised).verdict,
   );
-  expect(verdicts).toEqual(['pass', 'fail']);
+  expect(verdicts).toEqual(['pass', 'inconclusive']);
 });
 
 // Pods that began at 81 to 96 s and at 106 s timed out. Those around them needed 9 to 12 s.

@@ -1,7 +1,6 @@
 // Judges the recorded journal of every scenario: as it is, and with edits that take the API from its clients.
 import { beforeAll, describe, expect, test } from 'vitest';
 import { resolveCheckNames } from '../../../harness/judge/verdict/checks/index.ts';
-import { overloadPeriods } from '../../../harness/judge/timeline/measurement/machine.ts';
 import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
 import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import type { ScenarioRecord } from '../../../harness/record/events.ts';
@@ -66,8 +65,7 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
       if (name === 'the API is down during the fault' && expectsLoss(result)) continue;
       // A recorded fault does not last longer because of an edit, as it would in a run.
       const isCutShort = result.checks.some(({ explanation }) => explanation.includes('when it was healed'));
-      const mayBeOpen = isCutShort || overloadPeriods(record).length > 0;
-      expect(mayBeOpen ? ['fail', 'inconclusive'] : ['fail'], name).toContain(result.verdict);
+      expect(isCutShort ? ['fail', 'inconclusive'] : ['fail'], name).toContain(result.verdict);
     }
   });
 });

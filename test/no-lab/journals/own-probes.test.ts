@@ -129,7 +129,6 @@ test('an aborted test is invalid, even if it has broken a limit', () => {
 
 test.each([
   ['The fault was healed while the outage lasted', () => recordOf('healed-too-early')],
-  ['Other work on the machine', () => recordOf('late-outage')],
   ['The samples are too far apart', () => withOrders('outage 8s', (one) => one)],
 ])('an inconclusive summary says why: %s', (why, record) => {
   expect(summaryOf(record())).toMatch(new RegExp(`: inconclusive, clean\n[^]*the limit is [^\n]*${why}`));

@@ -60,10 +60,10 @@ function withBusyShare(record: ScenarioRecord, share: number): ScenarioRecord {
   return { ...record, events };
 }
 
-test('servers that are all slow while the commands take every core prove nothing', () => {
+test('errors while the commands take every core are failures, and the cause names the cores', () => {
   const record = recordOf('new-node-without-free-cores');
-  expect(judgeScenario(record).verdict).toBe('inconclusive');
-  expect(judgeScenario(withBusyShare(record, 0.7)).verdict).toBe('fail');
+  expect(answerOf(record)).toEqual(['fail', 'commands-take-all-cores']);
+  expect(judgeScenario(withBusyShare(record, 0.7)).causes).toBeUndefined();
 });
 
 test.each(ROLLOUTS.filter(({ cause }) => cause))(

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CAUSE_NAMES } from '../../../harness/judge/verdict/causes/index.ts';
-import { overloadPeriods } from '../../../harness/judge/timeline/measurement/machine.ts';
+import { cpuSaturatedPeriods } from '../../../harness/judge/timeline/measurement/machine.ts';
 import type { ScenarioResult } from '../../../harness/judge/result/result.ts';
 import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
 import { eventsOfType } from '../../../harness/judge/timeline/scenario-view.ts';
@@ -165,7 +165,8 @@ function expectLimitBroken(harm: Harm, { record, changed }: Worsened, result: Sc
   const lastedMs = (timesMs.at(-1) ?? 0) - (timesMs[0] ?? 0);
   if (harm.kind !== 'failures' || lastedMs < (harm.period > 10 ? 5 : 1.5) * LIMIT_MS) return;
   const { verdict } = result.checks.find(({ name }) => name === 'limits-kept') ?? {};
-  expect(overloadPeriods(record).length > 0 ? ['fail', 'inconclusive'] : ['fail']).toContain(verdict);
+  const mayBeSlow = harm.failure === 'timeout' && cpuSaturatedPeriods(record).length > 0;
+  expect(mayBeSlow ? ['fail', 'inconclusive'] : ['fail']).toContain(verdict);
 }
 
 /** The first screen has the longest outage beyond a limit, give or take the seconds by which probes differ. */

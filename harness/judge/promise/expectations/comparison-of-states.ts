@@ -3,7 +3,6 @@ import { TAKEOVER_ALLOWANCE_MS } from '../../../domain/vrrp.ts';
 import type { ScenarioRecord } from '../../../record/events.ts';
 import { formatVerdictTimeRange, formatVerdictTime } from '../../../util/text.ts';
 import { leaderElectionTimes } from '../../../model/timers.ts';
-import { inconclusiveIfOverloaded, overloadPeriods } from '../../timeline/measurement/machine.ts';
 import type { TimeBounds } from '../../result/result.ts';
 import { eventsOfType } from '../../timeline/scenario-view.ts';
 import { clipSpans, spanLengthMs, totalSpanMs } from '../../timeline/span.ts';
@@ -74,7 +73,6 @@ export function compareVipHolders(
   const state = capability === 'vip' ? 'No host held the VIP' : 'Two hosts held the VIP';
   if (works && brokenMs > TAKEOVER_ALLOWANCE_MS) {
     const moment = longest && { fromMs: longest.fromMs, toMs: longest.toMs };
-    const verdict = moment ? inconclusiveIfOverloaded('fail', overloadPeriods(record), moment) : 'fail';
     const measured = {
       of: 'length',
       lowerMs: brokenMs,
@@ -82,7 +80,7 @@ export function compareVipHolders(
       limitMs: TAKEOVER_ALLOWANCE_MS,
     } as const;
     return {
-      verdict,
+      verdict: 'fail',
       measured,
       ...unexpected(`${state} for ${formatVerdictTime(brokenMs)}`, because),
       ...(moment && { moment }),

@@ -52,43 +52,28 @@ describe('an exceeded time limit', () => {
     expect(judged(withLoad(tooLong, BUSY, [64_000, 71_000]), 'outcome-as-expected')?.verdict).toBe('fail');
   });
 
-  test('is inconclusive if other work starved the machine at that time', () => {
-    const { verdict, explanation } =
-      judged(withLoad(tooLong, BUSY, [80_000, 86_000]), 'outcome-as-expected') ?? {};
-    expect(verdict).toBe('inconclusive');
-    expect(explanation).toContain('Other work on the machine (1.0 of 2 cores)');
-  });
-
-  test('is inconclusive on a starved machine for a service outage, too', () => {
-    const serviceDown = changed('sample', (sample) =>
-      sample.probe.startsWith('logapi-') && isBetween(sample, 66_000, 69_000) ? failed(sample) : sample,
-    );
-    expect(judged(serviceDown, 'outcome-as-expected')?.verdict).toBe('fail');
-    expect(judged(withLoad(serviceDown, BUSY, [66_000, 71_000]), 'outcome-as-expected')?.verdict).toBe(
-      'inconclusive',
-    );
+  test('is a failure beside other work too, if no answer was slow', () => {
+    expect(judged(withLoad(tooLong, BUSY, [0, Infinity]), 'outcome-as-expected')?.verdict).toBe('fail');
   });
 
   test.each([
     ['demands-kept', 'a demand was not kept'],
     ['service-uninterrupted', 'one request to the workload failed'],
     ['dns-answered', 'the DNS gave no answer for seven seconds'],
-  ])('is inconclusive on a starved machine for %s, too', (check, wrong) => {
+  ])('is a failure beside other work for %s, too', (check, wrong) => {
     const events = DEMAND_RUNS.find((run) => run.wrong === wrong)?.events() ?? [];
     expect(judged(events, check)?.verdict).toBe('fail');
-    expect(judged(withLoad(events, BUSY, [0, Infinity]), check)?.verdict).toBe('inconclusive');
+    expect(judged(withLoad(events, BUSY, [0, Infinity]), check)?.verdict).toBe('fail');
   });
 
-  test('is inconclusive on a starved machine for a VIP takeover, too', () => {
+  test('is a failure beside other work for a VIP takeover, too', () => {
     const late = changed('vip.address', (event) =>
       event.host.includes('102-92') && event.present && event.source === 'event' && event.atMs < 70_000
         ? { ...event, atMs: event.atMs + 1_500 }
         : event,
     );
     expect(judged(late, 'vip-moved-within-budget')?.verdict).toBe('fail');
-    expect(judged(withLoad(late, BUSY, [66_000, 71_000]), 'vip-moved-within-budget')?.verdict).toBe(
-      'inconclusive',
-    );
+    expect(judged(withLoad(late, BUSY, [66_000, 71_000]), 'vip-moved-within-budget')?.verdict).toBe('fail');
   });
 });
 

@@ -1,8 +1,7 @@
-// Finds times when other work on the machine may have distorted the measurement.
+// Finds the times in which the machine had no free core.
 import type { MachineLoad, ScenarioRecord } from '../../../record/events.ts';
 import { eventsOfType } from '../scenario-view.ts';
-import { clipSpans, spansOverlap, type Span, totalSpanMs } from '../span.ts';
-import type { Verdict } from '../../result/verdict.ts';
+import type { Span } from '../span.ts';
 
 /** When this share of all cores is busy, processes have to wait for a CPU. */
 const SATURATED_CPU_SHARE = 0.9;
@@ -33,37 +32,9 @@ export function cpuSaturatedPeriods({ events }: ScenarioRecord): readonly BusyCp
     }));
 }
 
+/** Returns the periods in which all cores were busy, partly with other work than the lab and holdfast. */
 export function overloadPeriods(record: ScenarioRecord): readonly BusyCpuPeriod[] {
   return cpuSaturatedPeriods(record).filter(
     ({ otherCores: other, cores }) => other >= MIN_OTHER_WORK_SHARE * cores,
   );
-}
-
-/**
- * Changes a failed time limit to inconclusive if the machine was overloaded for long enough to explain the excess.
- * @param excessMs by how much the limit was exceeded
- */
-export function inconclusiveIfOverloaded(
-  verdict: Verdict,
-  starved: readonly BusyCpuPeriod[],
-  time: Span,
-  excessMs = 0,
-): Verdict {
-  const isExplained =
-    worstOverloadDuring(starved, time) !== undefined && totalSpanMs(clipSpans(starved, time)) >= excessMs;
-  return verdict === 'fail' && isExplained ? 'inconclusive' : verdict;
-}
-
-/** Returns a sentence about the overload, with a leading space. Empty if the machine was not overloaded at that time. */
-export function overloadRemark(starved: readonly BusyCpuPeriod[], time: Span): string {
-  const worst = worstOverloadDuring(starved, time);
-  if (!worst) return '';
-  const { otherCores: other, cores } = worst;
-  return `Other work on the machine (${other.toFixed(1)} of ${cores} cores) may have caused this.`;
-}
-
-function worstOverloadDuring(starved: readonly BusyCpuPeriod[], time: Span): BusyCpuPeriod | undefined {
-  return starved
-    .filter((span) => spansOverlap(span, time))
-    .toSorted((one, other) => other.otherCores - one.otherCores)[0];
 }

@@ -6,6 +6,7 @@ import { healingSpan, steadyAfterMs } from '../../promise/recovery-deadline.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import { injectedFaults, recordEndMs } from '../../timeline/scenario-view.ts';
 import { spansOverlap, type Span } from '../../timeline/span.ts';
+import { areWindowsOpenThroughout, windowAfter } from '../../timeline/window.ts';
 import type { Violation } from '../../result/violations.ts';
 import { type Cause, type CauseProof, proofSpan } from './cause.ts';
 
@@ -86,9 +87,9 @@ function causesExplaining(
   const time = { fromMs, toMs: isCut ? Math.min(endMs, fromMs + measured.lowerMs) : endMs };
   const lateMs = harm === 'outage' ? delayedEffectsMs(violation, time, record) : 0;
   const isCoveredBy = (some: readonly ProvenCause[]): boolean => {
-    const times = some.map(({ proof }) => reachOfProof(proof, violation, lateMs, record));
+    const times = some.map(({ proof }) => windowOfProof(proof, violation, lateMs, record));
     if (!disruption) return times.length > 0;
-    return times.some((one) => one.fromMs <= fromMs) && times.some((one) => one.toMs >= time.toMs);
+    return areWindowsOpenThroughout(times, time);
   };
   // Causes that only touch the end of the violation, or are near it, count only if the overlapping causes do not cover it.
   const core = { fromMs, toMs: Math.max(fromMs, time.toMs - MATCH_TOLERANCE_MS) };
@@ -107,7 +108,7 @@ function causesExplaining(
 }
 
 /** Returns the time within which a cause can harm the subject of this violation. */
-function reachOfProof(
+function windowOfProof(
   proof: CauseProof,
   { harm, subject }: Violation,
   lateMs: number,
@@ -121,10 +122,9 @@ function reachOfProof(
   const steadyMs = SERVED_WHEN_STEADY.includes(subject)
     ? steadyAfterMs(record, { fromMs, toMs }) + MATCH_TOLERANCE_MS
     : Infinity;
-  return {
-    fromMs: fromMs - FAILOVER_TOLERANCE_MS,
-    toMs: Math.min(toMs + (harm === 'recovery' ? MATCH_TOLERANCE_MS : toleranceMs), steadyMs),
-  };
+  const timerMs = harm === 'recovery' ? MATCH_TOLERANCE_MS : toleranceMs;
+  const window = windowAfter({ fromMs, toMs }, timerMs, FAILOVER_TOLERANCE_MS);
+  return { ...window, toMs: Math.min(window.toMs, steadyMs) };
 }
 
 /**

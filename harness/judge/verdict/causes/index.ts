@@ -50,6 +50,7 @@ import { kubeVipReleasesLate } from './vip/kube-vip-releases-late.ts';
 import { missedGratuitousArp } from './vip/missed-gratuitous-arp.ts';
 import { secondHolderCannotServe } from './vip/second-holder-cannot-serve.ts';
 import { slowHealthCheck } from './vip/slow-health-check.ts';
+import { standbysTakeOverTogether } from './vip/standbys-take-over-together.ts';
 import { vipDoesNotMove } from './vip/vip-does-not-move.ts';
 import { vipReturnsTooEarly } from './vip/vip-returns-too-early.ts';
 import { vipStaysWithoutBalancer } from './vip/vip-stays-without-balancer.ts';
@@ -82,6 +83,7 @@ export const CAUSES: readonly Cause[] = [
   hangingHealthCheck,
   slowHealthCheck,
   missedGratuitousArp,
+  standbysTakeOverTogether,
   briefTakeover,
   vipReturnsTooEarly,
   secondHolderCannotServe,

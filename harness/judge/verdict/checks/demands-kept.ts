@@ -3,11 +3,7 @@ import { pluralize, joinAsSentences, formatVerdictTime } from '../../../util/tex
 import { type RequirementVerdict, type Check, invalid, pass, withDetails } from '../check.ts';
 import { eventsOfType } from '../../timeline/scenario-view.ts';
 import { worstVerdict } from '../../result/verdict.ts';
-import {
-  overloadRemark,
-  overloadPeriods,
-  inconclusiveIfOverloaded,
-} from '../../timeline/measurement/machine.ts';
+import { SLOW_ANSWERS_REMARK, wasApiSlowThroughout } from '../../timeline/measurement/slow-answers.ts';
 
 export const demandsKept = {
   name: 'demands-kept',
@@ -23,9 +19,9 @@ export const demandsKept = {
     };
     const [first] = broken;
     if (first) {
-      const starved = overloadPeriods(record);
       const breaches = broken.map(({ what, found, fromMs, atMs: toMs, limitMs }): RequirementVerdict => ({
-        verdict: limitMs === undefined ? 'fail' : inconclusiveIfOverloaded('fail', starved, { fromMs, toMs }),
+        verdict:
+          limitMs !== undefined && wasApiSlowThroughout(record, { fromMs, toMs }) ? 'inconclusive' : 'fail',
         subject: 'demand',
         explanation: joinAsSentences([
           `${what}: not met${limitMs === undefined ? '' : ` within ${formatVerdictTime(limitMs)}`}, ${found}`,
@@ -34,11 +30,12 @@ export const demandsKept = {
       }));
       const [main = '', ...others] = breaches.map(({ explanation }) => explanation);
       const moment = { fromMs: first.fromMs, toMs: first.atMs };
+      const worst = worstVerdict(breaches.map(({ verdict }) => verdict));
       return {
-        verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
+        verdict: worst,
         breaches,
         measured,
-        ...withDetails(main, ...others, overloadRemark(starved, moment)),
+        ...withDetails(main, ...others, worst === 'fail' ? '' : SLOW_ANSWERS_REMARK),
         moment,
       };
     }

@@ -4,7 +4,7 @@ import { type RequirementVerdict, type Check, invalid, judgementOfWorst, pass } 
 import { probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { consecutiveFailureRuns } from '../../timeline/streaks.ts';
 import { judgeAgainstLimit } from '../../result/verdict.ts';
-import { overloadPeriods, inconclusiveIfOverloaded } from '../../timeline/measurement/machine.ts';
+import { withoutSlowAnswers } from '../../timeline/measurement/slow-answers.ts';
 
 /** The time after which a resolver retries a query (resolv.conf(5)). */
 const RESOLVER_TIMEOUT_MS = 5_000;
@@ -25,18 +25,18 @@ export const dnsAnswered = {
     const failures = samples.filter(({ ok }) => !ok).length;
     const overall = `${formatPercent(1 - failures / samples.length)} of ${samples.length} DNS queries were answered.`;
     // A resolver needs only a single answer.
-    const outages = asked.flatMap(({ definition: { name: probe }, samples: own }) =>
-      consecutiveFailureRuns(own).map(
+    const outages = asked.flatMap((series) => {
+      const probe = series.definition.name;
+      const certain = consecutiveFailureRuns(withoutSlowAnswers(record, series));
+      return consecutiveFailureRuns(series.samples).map(
         ({ lowerMs, upperMs, startMs, endMs, lastFailedMs }): RequirementVerdict => {
           const verdict = judgeAgainstLimit({ lowerMs, upperMs }, RESOLVER_TIMEOUT_MS);
-          const time = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
+          const isCertain = certain.some(
+            (one) =>
+              one.startMs >= startMs && one.startMs <= lastFailedMs && one.lowerMs > RESOLVER_TIMEOUT_MS,
+          );
           return {
-            verdict: inconclusiveIfOverloaded(
-              verdict,
-              overloadPeriods(record),
-              time,
-              lowerMs - RESOLVER_TIMEOUT_MS,
-            ),
+            verdict: verdict === 'fail' && !isCertain ? 'inconclusive' : verdict,
             subject: 'dns',
             probe,
             measured: { of: 'length', lowerMs, upperMs, limitMs: RESOLVER_TIMEOUT_MS },
@@ -44,8 +44,8 @@ export const dnsAnswered = {
             moment: { fromMs: startMs, toMs: endMs },
           };
         },
-      ),
-    );
+      );
+    });
     return judgementOfWorst(outages) ?? pass(overall, { lowerMs: 0, upperMs: 0, unit: 'ms' });
   },
 } as const satisfies Check;

@@ -20,12 +20,7 @@ import { recoveryOf } from '../drill/drill.ts';
 import { drillPlanOf } from '../../timeline/drill-view.ts';
 import { limitsInForce } from '../../promise/limits-in-force.ts';
 import { limitAppliesTo, type UserLimit } from '../../promise/limits.ts';
-import {
-  overloadPeriods,
-  inconclusiveIfOverloaded,
-  overloadRemark,
-} from '../../timeline/measurement/machine.ts';
-import { starvedByChange } from '../../timeline/measurement/starved-lab.ts';
+import { SLOW_ANSWERS_REMARK, withoutSlowAnswers } from '../../timeline/measurement/slow-answers.ts';
 import { describeFailureBeforeFault } from '../../promise/own-probes.ts';
 import {
   injectedFaults,
@@ -33,10 +28,11 @@ import {
   probeSeriesOf,
   unmeasuredPeriodsOf,
 } from '../../timeline/scenario-view.ts';
-import { type Outage, partialFailureShare } from '../../timeline/outages.ts';
-import { toClientOutage } from '../../timeline/endings.ts';
+import { type Outage, outagesWithin, partialFailureShare } from '../../timeline/outages.ts';
+import { toClientOutage } from '../../promise/until-boot.ts';
 import { failedRequestTimeMs, availabilityBounds } from '../../timeline/streaks.ts';
-import { totalSpanMs } from '../../timeline/span.ts';
+import { type Span, totalSpanMs } from '../../timeline/span.ts';
+import { isInWindow } from '../../timeline/window.ts';
 import { byWorstVerdict, judgeAgainstLimit, type Verdict } from '../../result/verdict.ts';
 import { SUBJECT_BY_CAPABILITY } from '../violations/violations.ts';
 import { judgeHeartbeats, judgeBystanders } from './watched-limits.ts';
@@ -163,10 +159,13 @@ function judgeOutage(
   const span = { fromMs: startMs, toMs: endMs ?? lastFailedMs };
   // A single failed request has no length, but proves that there was an outage.
   const byLength = limitMs === 0 ? 'fail' : judgeAgainstLimit({ lowerMs, upperMs }, limitMs);
-  const starved = byLength === 'fail' ? starvedByChange(record, span) : [];
-  const busy = starved.length > 0 ? starved : overloadPeriods(record);
-  const verdict = inconclusiveIfOverloaded(byLength, busy, span, lowerMs - limitMs);
+  const isOnlySlow = byLength === 'fail' && isBrokenOnlyBySlowAnswers(record, series, span, limitMs);
+  const verdict = isOnlySlow ? 'inconclusive' : byLength;
   const { end, repairMs = Infinity } = toClientOutage(record, series, outage);
+  if (end === 'with the boot') {
+    const explanation = `${definition.name} was down until a host had booted, which took ${formatVerdictTime(lowerMs)} in the lab and takes minutes on a real host; the limit is ${formatVerdictTime(limitMs)}.`;
+    return { verdict: 'fail', measured: { of: 'length', lowerMs, limitMs }, explanation, moment: span };
+  }
   const isOpen = verdict === 'pass' && end === 'with the repair';
   if (isOpen && isLostByDesign(record, series, repairMs)) {
     const explanation = `${definition.name} was down until the repair, as the design predicts; the limit is ${formatVerdictTime(limitMs)}.`;
@@ -179,11 +178,9 @@ function judgeOutage(
   const explanation = `${which} outage of ${definition.name} was ${formatVerdictTimeRange(lowerMs, upperMs, decimals)}${share}; the limit is ${formatVerdictTime(limitMs, decimals)}.`;
   const doubt = isOpen
     ? 'The fault was healed while the outage lasted, before the limit ran out.'
-    : verdict === byLength
-      ? whyLengthIsUndecided(outage, verdict)
-      : starved.length > 0
-        ? 'The commands kept all cores busy, and every server was slow. Use a machine with more cores.'
-        : overloadRemark(busy, span);
+    : isOnlySlow
+      ? SLOW_ANSWERS_REMARK
+      : whyLengthIsUndecided(outage, verdict);
   return {
     verdict: isOpen ? 'inconclusive' : verdict,
     measured: { of: 'length', lowerMs, upperMs, limitMs },
@@ -191,6 +188,20 @@ function judgeOutage(
     explanation: `${explanation} ${doubt}`.trim(),
     moment: { fromMs: startMs, toMs: endMs },
   };
+}
+
+function isBrokenOnlyBySlowAnswers(
+  record: ScenarioRecord,
+  series: ProbeSeries,
+  time: Span,
+  limitMs: number,
+): boolean {
+  const samples = withoutSlowAnswers(record, series);
+  const hasSlowAnswers = samples.some(
+    (sample, index) => sample !== series.samples[index] && isInWindow(sample.atMs, time),
+  );
+  const rest = outagesWithin(samples, series.definition, time);
+  return hasSlowAnswers && rest.every(({ lowerMs }) => limitMs > 0 && lowerMs <= limitMs);
 }
 
 /** An outage that only a repair can end would outlast any limit, however soon holdfast repaired the fault. */

@@ -8,11 +8,7 @@ import {
   unaffectedNodesNotReady,
   wereNodesHeard,
 } from '../../promise/expectations/other-nodes.ts';
-import {
-  overloadRemark,
-  overloadPeriods,
-  inconclusiveIfOverloaded,
-} from '../../timeline/measurement/machine.ts';
+import { SLOW_ANSWERS_REMARK, wasApiSlowThroughout } from '../../timeline/measurement/slow-answers.ts';
 import { baselineEndMs, injectedFaults } from '../../timeline/scenario-view.ts';
 import { worstVerdict } from '../../result/verdict.ts';
 
@@ -31,11 +27,11 @@ export const otherNodesReady = {
     const measured = { value: nodes.length - lost.length, unit: `of ${pluralize(nodes.length, 'node')}` };
     const [first] = lost.toSorted((one, other) => one.atMs - other.atMs);
     if (!first) return pass(`Ready all the time: ${nodes.join(', ')}.`, measured);
-    const starved = overloadPeriods(record);
-    const silence = { fromMs: first.silentFromMs, toMs: first.atMs };
     const faultMs = injectedFaults(record)[0]?.injected.fromMs ?? baselineEndMs(record) ?? first.atMs;
     const breaches = lost.map((one): RequirementVerdict => ({
-      verdict: inconclusiveIfOverloaded('fail', starved, { fromMs: one.silentFromMs, toMs: one.atMs }),
+      verdict: wasApiSlowThroughout(record, { fromMs: one.silentFromMs, toMs: one.atMs })
+        ? 'inconclusive'
+        : 'fail',
       subject: 'nodes',
       summary: lost.every(({ gap }) => gap)
         ? `${pluralize(lost.length, 'other node')} sent no heartbeat for longer than the grace period`
@@ -43,13 +39,14 @@ export const otherNodesReady = {
       explanation: `${describeLostNode(one, faultMs)}.`,
       moment: { fromMs: one.atMs, toMs: one.readyAgainMs },
     }));
+    const worst = worstVerdict(breaches.map(({ verdict }) => verdict));
     return {
-      verdict: worstVerdict(breaches.map(({ verdict }) => verdict)),
+      verdict: worst,
       breaches,
       measured,
       ...withDetails(
         listing(lost.map((one) => describeLostNode(one, faultMs))),
-        overloadRemark(starved, silence),
+        worst === 'fail' ? '' : SLOW_ANSWERS_REMARK,
       ),
       moment: { fromMs: first.atMs, toMs: first.readyAgainMs },
     };

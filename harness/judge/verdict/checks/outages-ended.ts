@@ -8,7 +8,6 @@ import { isOnLeftOutHost } from '../../timeline/drill-view.ts';
 import { isClientProbe } from '../../timeline/clients.ts';
 import { limitsInForce } from '../../promise/limits-in-force.ts';
 import { outageLimitMs } from '../../promise/limits.ts';
-import { inconclusiveIfOverloaded, overloadPeriods } from '../../timeline/measurement/machine.ts';
 import { describeFailureBeforeFault } from '../../promise/own-probes.ts';
 import { judgedPromises } from '../../promise/judged.ts';
 import { eventsOfType, type ProbeSeries, probeSeriesOf } from '../../timeline/scenario-view.ts';
@@ -58,10 +57,9 @@ function judgeLastOutage(series: ProbeSeries, record: ScenarioRecord): Requireme
     const explanation = `${probe} had been failing for ${formatVerdictTime(lowerMs)} when the record ended.`;
     return { ...seen, verdict: 'inconclusive', explanation };
   }
-  const time = { fromMs: startMs, toMs: lastFailedMs };
   return {
     ...seen,
-    verdict: inconclusiveIfOverloaded('fail', overloadPeriods(record), time, lateMs - MAX_RETURN_MS),
+    verdict: 'fail',
     measured: { of: 'length', lowerMs, limitMs: MAX_RETURN_MS },
     explanation: `${probe} was still failing ${formatVerdictTime(lateMs)} after the cluster was steady.`,
   };

@@ -20,7 +20,6 @@ import { possibleDamages } from '../../../model/damage.ts';
 import { capabilityMeasuredBy } from '../../../model/prediction.ts';
 import { faultPhases, whyUnpredictable, type ScenarioPhase } from '../../promise/expectations/predictions.ts';
 import { type ExpectedFailover, expectedFailovers } from '../../promise/failover/premise.ts';
-import { overloadRemark, overloadPeriods } from '../../timeline/measurement/machine.ts';
 import { type JudgedPromise, judgedPromises } from '../../promise/judged.ts';
 import { probesSingleHost } from '../../promise/promise.ts';
 import { possibleVipTimelineOf } from '../../timeline/vip-view.ts';
@@ -66,7 +65,7 @@ export const outcomeAsExpected = {
     return {
       verdict,
       measured,
-      ...withDetails({ ...all, reason }, overloadRemarkIfInconclusive(record, verdict, moment)),
+      ...withDetails({ ...all, reason }),
       moment,
       breaches: [...ofClients.flatMap(resultsOfPromise), ...others]
         .filter(hasVerdict)
@@ -96,16 +95,6 @@ function resultsOfPromise(judged: JudgedPromise): readonly ResultWithSubject[] {
 function byStartTime(one: ExpectationResult, other: ExpectationResult): number {
   const apartMs = (one.moment?.fromMs ?? Infinity) - (other.moment?.fromMs ?? Infinity);
   return Math.abs(apartMs) > 2_000 ? apartMs : 0;
-}
-
-function overloadRemarkIfInconclusive(
-  record: ScenarioRecord,
-  verdict: Verdict,
-  moment: ExpectationResult['moment'],
-): string {
-  if (verdict !== 'inconclusive' || !moment) return '';
-  const { fromMs, toMs = fromMs } = moment;
-  return overloadRemark(overloadPeriods(record), { fromMs, toMs });
 }
 
 /** The violation subjects of the capabilities that no series measures. */

@@ -4,7 +4,7 @@ import { pluralize } from '../../../util/text.ts';
 import { type Check, invalid, listing, pass } from '../check.ts';
 import { type ProbeSeries, probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { spansOverlap, type Span } from '../../timeline/span.ts';
-import { overloadPeriods } from '../../timeline/measurement/machine.ts';
+import { slowAnswersOf } from '../../timeline/measurement/slow-answers.ts';
 import { slowOrFailedControlSamples } from '../../timeline/measurement/noise-problems.ts';
 
 export const serviceUninterrupted = {
@@ -24,14 +24,13 @@ export const serviceUninterrupted = {
     if (failures.length === 0) {
       return pass(`All ${samples} requests in ${asked.length} series were answered.`, measured);
     }
-    const starved = overloadPeriods(record);
     const isDoubtful = failing.every((series) => {
-      const noisy = [
-        ...slowOrFailedControlSamples(record, series.definition.from).map(sampleSpan),
-        ...starved,
-      ];
-      return failedSamplesOf(series).every((failure) =>
-        noisy.some((span) => spansOverlap(span, sampleSpan(failure))),
+      const noisy = slowOrFailedControlSamples(record, series.definition.from).map(sampleSpan);
+      const slow = slowAnswersOf(record, series.definition);
+      return failedSamplesOf(series).every(
+        (sample) =>
+          slow.has(sample) ||
+          (sample.failure === 'timeout' && noisy.some((span) => spansOverlap(span, sampleSpan(sample)))),
       );
     });
     const doubt = isDoubtful ? ['The machine was overloaded at the same time, which may be the cause'] : [];

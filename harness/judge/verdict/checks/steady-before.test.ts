@@ -26,7 +26,8 @@ function judgedWith(
 
 test.each([
   [12, 'timeout', false, 'invalid'],
-  [12, 'timeout', true, 'inconclusive'],
+  // No answer was late, so the busy machine explains nothing.
+  [12, 'timeout', true, 'invalid'],
   [1, 'refused', true, 'invalid'],
 ] as const)(
   '%d samples with %s before the fault, on a machine that is busy (%s), are %s',

@@ -2,9 +2,9 @@
 import type { ProbeDefinition, Sample, ScenarioRecord } from '../../../record/events.ts';
 import { capitalize, pluralize } from '../../../util/text.ts';
 import { type Check, inconclusive, invalid, listing, pass, withDetails } from '../check.ts';
-import { type BusyCpuPeriod, overloadRemark, overloadPeriods } from '../../timeline/measurement/machine.ts';
+import { SLOW_ANSWERS_REMARK, slowAnswersOf } from '../../timeline/measurement/slow-answers.ts';
 import { describeFailuresBeforeFault } from '../../promise/own-probes.ts';
-import { samplesWithoutLabStalls } from '../../promise/stalls-of-lab.ts';
+import { MAX_SLOW_SHARE } from '../../promise/under-load.ts';
 import {
   baselineEndMs,
   eventsOfType,
@@ -30,39 +30,34 @@ export const steadyBefore = {
       .flatMap((series) => baselineProblems(record, series, faultMs));
     if (doubts.length === 0) return pass(`Steady state before the fault: ${found}.`);
     const text = listing(doubts.map((doubt) => doubt.text));
-    // On an overloaded machine even a healthy apiserver times out, which makes the scenario inconclusive instead of invalid.
-    const starved = overloadPeriods(record);
-    const remarks = doubts.flatMap(({ failed }) =>
-      failed.length === 0 ? '' : failed.map((one) => overloadRemarkForTimeout(one, starved)),
-    );
-    return remarks.includes('') ? invalid(text) : inconclusive(withDetails(text, remarks[0] ?? ''));
+    return doubts.every(({ isOnlySlow }) => isOnlySlow)
+      ? inconclusive(withDetails(text, SLOW_ANSWERS_REMARK))
+      : invalid(text);
   },
 } as const satisfies Check;
 
-function overloadRemarkForTimeout(
-  { failure, atMs, durationMs }: Sample,
-  starved: readonly BusyCpuPeriod[],
-): string {
-  return failure === 'timeout' ? overloadRemark(starved, { fromMs: atMs, toMs: atMs + durationMs }) : '';
-}
-
 interface BaselineProblem {
   readonly text: string;
-  readonly failed: readonly Sample[];
+  readonly isOnlySlow: boolean;
 }
 
 function baselineProblems(record: ScenarioRecord, series: ProbeSeries, faultMs: number): BaselineProblem[] {
   const { definition, samples } = series;
   const { name } = definition;
   const baseline = samples.filter(({ atMs, durationMs }) => atMs + durationMs < faultMs);
-  const failed = samplesWithoutLabStalls(record, definition, baseline).filter(({ ok }) => !ok);
-  if (baseline.length === 0) return [{ text: `${name} has no sample from before the fault`, failed }];
-  if (areFailuresTolerated(failed, definition)) return [];
+  if (baseline.length === 0)
+    return [{ text: `${name} has no sample from before the fault`, isOnlySlow: false }];
+  const failed = baseline.filter(({ ok }) => !ok);
+  const slow = slowAnswersOf(record, definition);
+  const certain = failed.filter((sample) => !slow.has(sample));
+  const isOnlySlow = areFailuresTolerated(certain, definition);
+  const isRare = failed.length - certain.length <= MAX_SLOW_SHARE * baseline.length;
+  if (areFailuresTolerated(failed, definition) || (isOnlySlow && isRare)) return [];
   const kinds = [
     ...new Set(failed.map(({ failure, status }) => (failure === 'status' ? status : failure))),
   ].join(', ');
   const share = `${failed.length} of ${pluralize(baseline.length, 'sample')}`;
-  return [{ text: `${name} failed in ${share} before the fault (${kinds})`, failed }];
+  return [{ text: `${name} failed in ${share} before the fault (${kinds})`, isOnlySlow }];
 }
 
 /** A few requests may time out before the fault, as at any other time (test/fixtures/runs/cases/one-timeout-before-the-fault.jsonl.gz). */

@@ -6,7 +6,7 @@ import { type Check, pass } from '../check.ts';
 import { FAILED_TEST_TEXTS } from '../../../lint/defects/failed-test-texts.ts';
 import { isKubeletStarting } from '../../timeline/heartbeats.ts';
 import { triggeredDefects } from '../../timeline/triggered-defects.ts';
-import { overloadPeriods, inconclusiveIfOverloaded } from '../../timeline/measurement/machine.ts';
+import { wasApiSlowThroughout } from '../../timeline/measurement/slow-answers.ts';
 import { eventsOfType, injectedFaults } from '../../timeline/scenario-view.ts';
 import { worstVerdict } from '../../result/verdict.ts';
 
@@ -34,9 +34,10 @@ export const survivorDidItsJob = {
         );
         return [...failed].map(([kind, same]) => ({
           moment,
-          verdict: same.every(({ outcome }) => outcome === 'silent')
-            ? inconclusiveIfOverloaded('fail', overloadPeriods(record), moment)
-            : 'fail',
+          verdict:
+            same.every(({ outcome }) => outcome === 'silent') && wasApiSlowThroughout(record, moment)
+              ? ('inconclusive' as const)
+              : ('fail' as const),
           what: `${hosts.join(' or ')} took over, and ${FAILED_TEST_TEXTS[kind].what(formatNameList(same.map(({ about }) => about)))}`,
           detail: same[0]?.detail ?? '',
         }));

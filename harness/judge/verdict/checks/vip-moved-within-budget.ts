@@ -23,11 +23,6 @@ import {
   expectedFailovers,
   type NoFailoverReason,
 } from '../../promise/failover/premise.ts';
-import {
-  overloadRemark,
-  overloadPeriods,
-  inconclusiveIfOverloaded,
-} from '../../timeline/measurement/machine.ts';
 import { eventsOfType, recordEndMs } from '../../timeline/scenario-view.ts';
 import { sortedByTime } from '../../timeline/streaks.ts';
 import { vipTimelineOf } from '../../timeline/vip-view.ts';
@@ -165,20 +160,11 @@ function judgeTakeover(
       measured,
     );
   }
-  const starved = overloadPeriods(record);
-  const time = { fromMs, toMs: atMs };
-  const verdict = inconclusiveIfOverloaded(
-    judgeAgainstLimit(measured, budget.totalMs),
-    starved,
-    time,
-    lowerMs - budget.totalMs,
-  );
-  const remark = verdict === 'pass' ? '' : overloadRemark(starved, time);
   return {
-    verdict,
+    verdict: judgeAgainstLimit(measured, budget.totalMs),
     measured,
-    ...withDetails(`${took}; the promise consists of ${describeTerms(budget.terms)}.`, remark),
-    moment: time,
+    ...withDetails(`${took}; the promise consists of ${describeTerms(budget.terms)}.`),
+    moment: { fromMs, toMs: atMs },
   };
 }
 

@@ -2,6 +2,7 @@
 import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
 import type { HostChange, ScenarioRecord } from '../../../record/events.ts';
 import type { Applied } from '../../result/drill.ts';
+import { bootsOf } from '../../timeline/boots.ts';
 import { drillCommandsOf } from '../../timeline/drill-view.ts';
 import { MIN_NOTICEABLE_OUTAGE_MS } from '../../timeline/outages.ts';
 import { eventsOfType, injectedFaults, probeSeriesOf, recordEndMs } from '../../timeline/scenario-view.ts';
@@ -19,7 +20,11 @@ export function appliedOf(record: ScenarioRecord): Applied | undefined {
   const restarts = all.filter(({ host }) => !hit.includes(host)).toSorted(byTime);
   const steps = stepsOf(record);
   const outage = longestApiOutageOf(record);
-  const beforeMs = outage && (lastBefore([...files, ...restarts], outage.fromMs)?.atMs ?? outage.fromMs);
+  const shutdowns = bootsOf(record).flatMap(({ host, fromMs }) =>
+    hit.includes(host) ? [] : { host, name: 'shutdown', atMs: fromMs },
+  );
+  const beforeMs =
+    outage && (lastBefore([...files, ...restarts, ...shutdowns], outage.fromMs)?.atMs ?? outage.fromMs);
   const hasChanges = files.length + restarts.length > 0;
   return {
     what,

@@ -1,15 +1,26 @@
 // The known mistakes in applying a change. The first that the record proves is the cause, so an effect of another comes after it.
 import { hostsWithRole } from '../../../domain/description.ts';
+import { API_ACCESS_CAPABILITIES } from '../../../record/capabilities.ts';
 import type { HostChange, ScenarioRecord } from '../../../record/events.ts';
 import { formatNameList } from '../../../util/text.ts';
+import { outageLimitMs } from '../../promise/limits.ts';
+import { limitsInForce } from '../../promise/limits-in-force.ts';
+import { bootsAwaited } from '../../promise/until-boot.ts';
+import { bootsOfChange } from '../../timeline/boots.ts';
+import { isClientProbe } from '../../timeline/clients.ts';
 import { describeFailedCommand } from '../../timeline/drill-view.ts';
-import { probeSeriesOf } from '../../timeline/scenario-view.ts';
+import { probeSeriesOf, vipHostsOf } from '../../timeline/scenario-view.ts';
 import { type Span, spanLengthMs } from '../../timeline/span.ts';
+import { slowAnswersOf } from '../../timeline/measurement/slow-answers.ts';
+import { isInWindow } from '../../timeline/window.ts';
 import { vipHeldOnce } from '../checks/vip-held-once.ts';
 import { CHANGE_SLACK_MS } from '../../timeline/heartbeats.ts';
 import { appliedOf, lastBefore, longestApiOutageOf, stepAt } from './applied.ts';
 import type { Mistake } from './mistakes.ts';
 import { hostsOf } from './whole.ts';
+
+/** After its start, a balancer checks its servers, and keepalived checks the balancer. */
+const MAX_BALANCER_START_MS = 8_000;
 
 type Server = 'etcd' | 'kube-apiserver';
 
@@ -55,12 +66,66 @@ function describeRestartsByOneStep(record: ScenarioRecord, program: Server): str
   return found?.isOneStep ? found.text : undefined;
 }
 
+/** Names the step that rebooted hosts for which clients had to wait, if there were at least that many. */
+function describeAwaitedReboots(record: ScenarioRecord, minHosts: number): string | undefined {
+  const rebooted = new Set(bootsOfChange(record).map(({ host }) => host));
+  const [boots = []] = probeSeriesOf(record)
+    .filter(({ definition }) => isClientProbe(definition))
+    .filter(({ definition }) => outageLimitMs(limitsInForce(record), definition) !== undefined)
+    .flatMap((series) => series.outages.map((outage) => bootsAwaited(record, series, outage)))
+    .map((awaited) => awaited.filter(({ host }) => rebooted.has(host)))
+    .toSorted((one, other) => other.length - one.length);
+  if (boots.length < minHosts) return undefined;
+  const step = stepAt(appliedOf(record)?.steps ?? [], Math.min(...boots.map(({ fromMs }) => fromMs)));
+  const hosts = formatNameList(boots.map(({ host }) => host).toSorted());
+  return `${step ? `"${step.name}"` : 'the change'} rebooted ${hosts}, and clients waited for the boot`;
+}
+
 const stepFailed: Mistake = {
   name: 'apply-step-failed',
   title: 'A step fails on the running cluster',
   explanation: 'Commands that install a new cluster can fail on one that exists, and leave it half changed.',
   remedy: 'Read the last lines of the step, and make it work on hosts that are installed already.',
   prove: describeFailedCommand,
+};
+
+const rebootTogether: Mistake = {
+  name: 'hosts-reboot-together',
+  title: 'The change reboots several hosts together',
+  explanation:
+    'Clients wait until one of these hosts has booted. That takes seconds in a lab, and minutes on a real host.',
+  remedy:
+    'Reboot one host at a time (serial: 1 in Ansible), and go on only when its apiserver answers /readyz and its etcd member /health.',
+  prove: (record) => describeAwaitedReboots(record, 2),
+};
+
+const rebootOfNeededHost: Mistake = {
+  name: 'needed-host-reboots',
+  title: 'The change reboots a host that clients cannot do without',
+  explanation: 'Clients wait until it has booted. That takes seconds in a lab, and minutes on a real host.',
+  remedy: 'Let other hosts take over first: holdfast lint --without <host> shows what depends on it.',
+  prove: (record) => describeAwaitedReboots(record, 1),
+};
+
+const balancersTogether: Mistake = {
+  name: 'balancers-stop-together',
+  title: 'The change stops all balancers together',
+  explanation:
+    'While no balancer runs, the VIP has no host to move to, and the endpoint takes no connection.',
+  remedy:
+    'Reload the balancer instead of stopping it, or stop it on one host at a time (serial: 1 in Ansible).',
+  prove(record) {
+    const [applied, outage] = [appliedOf(record), longestApiOutageOf(record)];
+    const hosts = vipHostsOf(record);
+    if (!applied || !outage || hosts.length < 2) return undefined;
+    const starts = applied.restarts.filter(
+      ({ name, atMs }) =>
+        ['haproxy', 'nginx'].includes(name) && Math.abs(atMs - outage.toMs) < MAX_BALANCER_START_MS,
+    );
+    return hosts.every((host) => starts.some((one) => one.host === host))
+      ? `the API came back only when ${starts[0]?.name} started again on ${hostsOf(starts)}`
+      : undefined;
+  },
 };
 
 const etcdTogether: Mistake = {
@@ -138,11 +203,37 @@ const portClosed: Mistake = {
   },
 };
 
+const noFreeCore: Mistake = {
+  name: 'commands-take-all-cores',
+  title: 'The commands left the lab no free core',
+  explanation:
+    'All hosts of a lab share one machine. Servers that wait for a core miss their health checks, and answer with errors.',
+  remedy: 'Use a machine with more cores, or change fewer hosts at a time.',
+  prove(record) {
+    const outage = longestApiOutageOf(record);
+    const failures = probeSeriesOf(record)
+      .filter(({ definition }) => API_ACCESS_CAPABILITIES.has(definition.capability))
+      .flatMap(({ definition, samples }) =>
+        samples
+          .filter(({ ok, atMs }) => !ok && outage && isInWindow(atMs, outage))
+          .map((sample) => slowAnswersOf(record, definition).has(sample)),
+      );
+    const slow = failures.filter(Boolean).length;
+    return slow > failures.length / 2
+      ? `${slow} of ${failures.length} failed requests were slow answers while no core was free`
+      : undefined;
+  },
+};
+
 export const ROLLOUT_MISTAKES: readonly Mistake[] = [
+  rebootTogether,
+  rebootOfNeededHost,
   etcdTogether,
   apiserversTogether,
   noWait,
   vipSettingsDiffer,
   portClosed,
+  balancersTogether,
   stepFailed,
+  noFreeCore,
 ];

@@ -4,7 +4,7 @@ import { matchesWildcard } from '../../../util/text.ts';
 import type { ScenarioResult } from '../../result/result.ts';
 import { spansOverlap } from '../../timeline/span.ts';
 import { type Verdict, worstVerdict } from '../../result/verdict.ts';
-import type { Violation } from '../../result/violations.ts';
+import type { ClientOutage, Violation } from '../../result/violations.ts';
 import { byViolationSeverity, isAccepted, violationTimeSpan } from './violations.ts';
 
 const LIMITS_CHECK = 'limits-kept';
@@ -93,11 +93,14 @@ export function acceptableLengthMs(
 ): number | undefined {
   const { harm, subject, disruption, measured, moment, causes = [] } = violation;
   if (harm === 'data' || subject === 'steady state') return undefined;
-  if (disruption)
-    return disruption.upperMs && (disruption.end === 'with the repair' ? Infinity : disruption.upperMs);
+  if (disruption) return disruption.upperMs && (isEndedByOthers(disruption) ? Infinity : disruption.upperMs);
   if (measured) return measured.upperMs ?? measured.lowerMs;
   const effectsMs = (result.causes ?? []).flatMap(({ name, effectMs }) =>
     causes.includes(name) ? effectMs : [],
   );
   return Math.max(moment?.toMs === undefined ? 0 : moment.toMs - moment.fromMs, ...effectsMs);
+}
+
+function isEndedByOthers({ end }: ClientOutage): boolean {
+  return end === 'with the repair' || end === 'with the boot';
 }

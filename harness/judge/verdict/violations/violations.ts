@@ -4,7 +4,7 @@ import type { RequirementVerdict } from '../check.ts';
 import type { OutageResult, ScenarioResult } from '../../result/result.ts';
 import { type ProbeSeries, probeSeriesOf } from '../../timeline/scenario-view.ts';
 import { type Outage, outageBetween, withoutEnd } from '../../timeline/outages.ts';
-import { toClientOutage } from '../../timeline/endings.ts';
+import { toClientOutage } from '../../promise/until-boot.ts';
 import type { Span } from '../../timeline/span.ts';
 import {
   HARMS_BY_SEVERITY,

@@ -76,7 +76,7 @@ describe('a failure', () => {
     ]);
   });
 
-  test('is unclear if other work on the machine may have prolonged the outage', () => {
+  test('stays one beside other work on the machine', () => {
     const untilRepair = changed('sample', (sample) =>
       sample.probe.startsWith('api-') && isBetween(sample, MOMENTS.faultToMs, MOMENTS.healedMs + 2_000)
         ? failed(sample)
@@ -87,7 +87,7 @@ describe('a failure', () => {
     expect(textOf(resultsOf(untilRepair))).toEqual([
       expect.stringMatching(/^Fails – Active node: .* until the repair/),
     ]);
-    expect(textOf(resultsOf(starved))).toEqual([expect.stringMatching(/^Unclear – Active node: /)]);
+    expect(textOf(resultsOf(starved))).toEqual(textOf(resultsOf(untilRepair)));
   });
 
   test('is as bad as in its worst scenario', () => {

@@ -146,6 +146,7 @@ export function describeDuration(client: Client, cost: FailureCost, limitMs?: nu
   const { outage } = client;
   const isExact = shownLengthMs({ ...cost, upperMs: outage?.upperMs }) === cost.lowerMs;
   if (outage?.isCutOff) return `for ${plainLength(cost, limitMs)}, until the run ended`;
+  if (outage?.end === 'with the boot') return 'until the boot';
   if (outage?.end === 'with the repair' && cost.kind !== 'until repair')
     return `for ${plainLength({ ...cost, upperMs: isExact ? outage.upperMs : undefined }, limitMs)}, until the repair`;
   if (isEndless(cost)) return cost.kind === 'no recovery' ? 'with no recovery' : 'until the repair';

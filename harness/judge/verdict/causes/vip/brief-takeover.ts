@@ -45,11 +45,12 @@ function proveBriefTakeover(
     (one) => one.host === host && one.present && one.atMs <= releasedMs,
   );
   if (!taken || releasedMs - taken.atMs > MAX_BRIEF_TAKEOVER_MS) return undefined;
-  const holder = vipHoldersAt(record, releasedMs + MIN_MISLED_MS).find((one) => one !== host);
   const entries = eventsOfType(record.events, 'arp.entry').filter((entry) => entry.host !== undefined);
   const isMisled = entries.findLast(({ atMs }) => atMs <= releasedMs + MIN_MISLED_MS)?.host === host;
   const back = entries.find((entry) => entry.atMs > releasedMs + MIN_MISLED_MS && entry.host !== host);
-  if (holder === undefined || !isMisled || back?.host !== holder) return undefined;
+  // A host that is cut off has the VIP too.
+  const holder = vipHoldersAt(record, releasedMs + MIN_MISLED_MS).find((one) => one === back?.host);
+  if (holder === undefined || !isMisled || !back) return undefined;
   const meanwhile = apiClientSamples(record).filter(({ atMs }) => atMs > releasedMs && atMs < back.atMs);
   if (meanwhile.filter(({ ok }) => !ok).length <= meanwhile.length / 2) return undefined;
   const lowered = eventsOfType(record.events, 'vrrp.advert').some(
