@@ -26,7 +26,7 @@ import {
 import { defineHostFault } from '../undo/on-host.ts';
 import { UNDO_FOLDER, durableWriteCommand } from '../undo/undo-script.ts';
 import { checkDataGone, corruptDataScripts } from './etcd-data-gone.ts';
-import { catchUpScript, replaceMemberScript } from './replace-member.ts';
+import { catchUpScript, keepProgramsScript, replaceMemberScript } from './replace-member.ts';
 
 const ETCD_DROP_IN_FOLDER = '/etc/systemd/system/etcd.service.d';
 /** curl's exit codes for a refused connection and for a timeout. With TLS, any other error comes from a member that listens. */
@@ -69,7 +69,7 @@ function memberFolder({ topology }: FaultPlan, target: string): string {
 }
 
 function whyMemberIsIrreplaceable({ topology, targets, params }: FaultPlan): string | undefined {
-  // Replacing a member needs the programs etcd and etcdctl of a lab's hosts, and either holdfast's unit or a static pod.
+  // Replacing a member needs either holdfast's unit or a static pod.
   const unmetRequirement = missingRequirement(topology, ['own build']);
   if (unmetRequirement !== undefined)
     return `${unmetRequirement}; an etcd member without its data could not be replaced`;
@@ -94,6 +94,7 @@ function unitScripts(
     // A systemd condition keeps etcd down, even across a reboot, because etcd would found a new cluster if it started without data. The
     // files for rejoining are written now, because the disk may be full when the undo runs.
     inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
+command -v etcdctl > /dev/null || { echo "no etcdctl, without which the member could not be replaced" >&2; exit 1; }
 mkdir -p ${ETCD_DROP_IN_FOLDER}
 printf 'ETCD_INITIAL_CLUSTER_STATE="existing"\\n' | ${durableWriteCommand(environment)}
 printf '[Service]\\nEnvironmentFile=-${environment}\\nExecStartPost=-+/bin/sh -c "rm -f ${dropIn} ${environment}; systemctl daemon-reload"\\n' | ${durableWriteCommand(`${dropIn}.next`)}
@@ -131,12 +132,14 @@ function staticPodScripts(plan: FaultPlan & { readonly id: string }, target: str
   const host = etcdHostPlan(topology, target);
   const { member, lost } = dataLossPaths(host, id);
   const flags = `${UNDO_FOLDER}/${id}.flags`;
+  const programs = `${UNDO_FOLDER}/${id}.programs`;
   const shell = buildProcessScripts({ ...plan, params: { process: 'etcd' } }, target);
   return {
     host: target,
     ready: shell.ready,
     inject: `[ -d ${member} ] || { echo "no data of etcd in ${member}" >&2; exit 1; }
 ${shell.recordPids}
+${keepProgramsScript(programs, `$(head -n 1 ${shell.file})`)}
 tr '\\0' '\\n' < /proc/$(head -n 1 ${shell.file})/cmdline | tail -n +2 | ${durableWriteCommand(flags)}
 ${shell.hideManifest}
 ${sendSignalCommand('KILL', shell)}
@@ -145,13 +148,14 @@ ${durableWriteCommand(lost)} < /dev/null
 mv ${member} ${member}.${id}
 rm -rf ${member}.${id}`,
     undo: `rm -rf ${member}.${id} || true
+PATH=$PATH:${programs}
 if [ -e ${lost} ]; then
 if [ ! -e ${member} ]; then
 ${replaceMemberScript(topology, host) || ':'}
 fi
 ${catchUpScript(topology, host, flags)}
 fi
-rm -f ${lost} ${flags} ${flags}.log
+rm -rf ${lost} ${flags} ${flags}.log ${programs}
 ${shell.restoreManifest}
 ${shell.deletePidFile}`,
   };

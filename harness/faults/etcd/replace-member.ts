@@ -12,6 +12,22 @@ const CATCH_UP_TIMEOUT_S = 20;
 const CATCH_UP_PORT = 23_790;
 
 /**
+ * Returns a shell script that copies etcd and etcdctl out of the member's container, unless the host has them. kubeadm installs neither on
+ * the host. The script fails if one of them does not run there, so that no data is deleted that could not be replaced.
+ */
+export function keepProgramsScript(folder: string, pid: string): string {
+  return `mkdir -p ${folder}
+for name in etcd etcdctl; do
+  command -v $name > /dev/null && continue
+  for path in /proc/${pid}/root/usr/bin/$name /proc/${pid}/root/usr/local/bin/$name; do
+    [ ! -x "$path" ] || { cp "$path" ${folder}/$name; sync ${folder}/$name ${folder}; break; }
+  done
+  ${folder}/$name --help > /dev/null 2>&1 ||
+    { echo "no $name that runs on this host, without which the member could not be replaced" >&2; exit 1; }
+done`;
+}
+
+/**
  * Returns a shell script that removes the etcd member and adds it again. A retry does not remove the new member, because only members
  * listed as "started" are removed. The script is empty if the other members have no quorum.
  */
