@@ -4,13 +4,15 @@ import type { Testbed } from '../hosts/provider.ts';
 import { describeDatabaseSize, lintDatabaseSize, formatMebibytes } from '../lint/cluster/etcd.ts';
 import { newProcessNamespace, ManagedNamespace } from '../kube/namespace.ts';
 import { requirePermissions, type RequiredPermission } from '../kube/rights.ts';
-import { type ApiLoad, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
+import { type ApiLoad, describeLoad, LOAD_LEVELS, type LoadReport } from '../measure/load/levels.ts';
 import { type RunningLoadClients, startLoadClients } from '../measure/load/start-clients.ts';
 import { endpointUrl } from '../domain/facts.ts';
 import { followJournal, type Journal, fileSizeBytes } from '../record/journal.ts';
 import type { RunClock } from '../util/clock.ts';
 import { asError, EnvironmentError, explainError } from '../util/errors.ts';
 import { waitFor } from '../util/wait.ts';
+import type { CallerHooks } from './caller.ts';
+import type { ExperimentFrame } from './experiment.ts';
 import { connectToCluster } from './testbeds/find.ts';
 
 const LOAD_PERMISSIONS: readonly RequiredPermission[] = [
@@ -29,7 +31,7 @@ const FILL_TIMEOUT_PER_OBJECT_MS = 10;
 /** The space that a 2 KiB object takes in etcd's database, whose pages are only partly filled. */
 const ETCD_BYTES_PER_OBJECT = 4_096;
 
-export interface LoadRunContext {
+interface LoadRunContext {
   readonly testbed: Testbed;
   readonly load: ApiLoad;
   readonly journal: Journal;
@@ -47,7 +49,7 @@ export interface LoadRunContext {
  * @returns a function that stops the load and removes its namespace
  * @throws EnvironmentError if the user may not create the objects, or etcd has no space for them
  */
-export async function startLoad(loaded: LoadRunContext): Promise<() => Promise<void>> {
+async function startLoad(loaded: LoadRunContext): Promise<() => Promise<void>> {
   const { testbed, load, journal, clock, signal } = loaded;
   const { name: level, ...work } = load;
   const objects = work.objects + work.stored;
@@ -171,4 +173,20 @@ async function stopLoadOnAbort(
   for await (const { type } of followJournal(path, { signal, fromByte: fileSizeBytes(path) })) {
     if (type === 'safety.abort') await end();
   }
+}
+
+interface RequestedLoad extends ExperimentFrame {
+  readonly request: { readonly load?: ApiLoad | undefined };
+  readonly caller: Required<CallerHooks>;
+  readonly signal: AbortSignal;
+}
+
+/** Returns the function that stops the load, or undefined if --load was not given. */
+export async function startRequestedLoad(
+  { request: { load }, folder, phase, journal, clock, signal, caller }: RequestedLoad,
+  testbed: Testbed,
+): Promise<(() => Promise<void>) | undefined> {
+  if (load === undefined) return undefined;
+  const loaded = { testbed, load, journal, path: folder.journal, clock, signal, say: caller.note };
+  return phase(`load (${describeLoad(load)})`, () => startLoad(loaded));
 }

@@ -5,7 +5,6 @@ import { collectHostLogs } from '../cluster/state/host-logs.ts';
 import { isTopologyPath } from '../config/read-topology.ts';
 import type { Testbed } from '../hosts/provider.ts';
 import type { Application } from '../lab/application/application.ts';
-import { describeLoad } from '../measure/load/levels.ts';
 import { type RecorderProcessConfig, RecorderProcess } from '../measure/recorder/connection.ts';
 import { removeLedgerNamespace } from '../measure/workload/ledger.ts';
 import { fileSizeBytes } from '../record/journal.ts';
@@ -37,7 +36,7 @@ import { loadTopologyApplication, installApplicationInLab } from './labs/applica
 import { withBase } from './labs/base.ts';
 import { builtInWeaknessesOf } from './labs/built-in-weaknesses.ts';
 import { withDockerEngine } from './labs/prepare-images.ts';
-import { startLoad } from './load.ts';
+import { startRequestedLoad } from './load.ts';
 import {
   type ResolvedRunRequest,
   resolveRunRequest,
@@ -318,7 +317,7 @@ async function performScenarios(
   };
   let endLoad: (() => Promise<void>) | undefined;
   try {
-    endLoad = await startLoadIfRequested(context, testbed);
+    endLoad = await startRequestedLoad(context, testbed);
     await context.conduct({
       request,
       testbed,
@@ -334,14 +333,4 @@ async function performScenarios(
     await recorder.stop();
     await endLoad?.();
   }
-}
-
-/** Returns the function that stops the load, or undefined if --load was not given. */
-async function startLoadIfRequested(
-  { request: { load }, folder, phase, journal, clock, signal, caller }: RunContext,
-  testbed: Testbed,
-): Promise<(() => Promise<void>) | undefined> {
-  if (load === undefined) return undefined;
-  const loaded = { testbed, load, journal, path: folder.journal, clock, signal, say: caller.note };
-  return phase(`load (${describeLoad(load)})`, () => startLoad(loaded));
 }

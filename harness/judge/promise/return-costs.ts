@@ -2,7 +2,7 @@
 // that the recorded event opens.
 import { hasVrrp, isApiServedByVipHolder } from '../../domain/facts.ts';
 import { sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
-import { DEAD_CONNECTION_TIMEOUT_TERMS } from '../../model/timers.ts';
+import { DEAD_CONNECTION_TIMEOUT_TERMS, MAX_ETCD_CHECK_DELAY_MS } from '../../model/timers.ts';
 import { vipHandoverTerms, allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord, VipAddressEvent } from '../../record/events.ts';
@@ -274,9 +274,10 @@ function apiserverRejoinAllowance({
     const othersFailMs = probeSeriesOf(record).flatMap(
       ({ definition: { capability, host, timeoutMs }, streaks }) =>
         capability === 'apiserver' && !isHit(host)
-          ? streaks.flatMap(({ startMs, lowerMs }) =>
-              startMs > healing.fromMs && lowerMs > timeoutMs ? startMs : [],
-            )
+          ? streaks.flatMap(({ startMs, lastFailedMs, lowerMs }) => {
+              if (startMs > healing.fromMs) return lowerMs > timeoutMs ? startMs : [];
+              return lastFailedMs > healing.toMs + MAX_ETCD_CHECK_DELAY_MS ? healing.toMs : [];
+            })
           : [],
     );
     const startedMs = readyMs.length === 0 ? Infinity : Math.max(...readyMs);

@@ -1,10 +1,10 @@
 // Finds the outages that lasted until a host had booted. A lab's host boots in seconds and a real one in minutes, so the length of such an
 // outage says nothing about production.
-import { hasVipHolder } from '../../domain/facts.ts';
 import { capabilityMeasuredBy } from '../../model/prediction.ts';
 import { allowedOutageMs } from '../../model/worst-case.ts';
 import { CAPABILITIES_THROUGH_VIP } from '../../record/capabilities.ts';
 import type { ScenarioRecord } from '../../record/events.ts';
+import { omit } from '../../util/omit.ts';
 import type { ClientOutage } from '../result/violations.ts';
 import { type Boot, bootsOf } from '../timeline/boots.ts';
 import { endOfOutage } from '../timeline/endings.ts';
@@ -15,7 +15,6 @@ import {
   probeDetectionMs,
   type ProbeSeries,
   probeSeriesOf,
-  vipHostsOf,
   vrrpInstancesAt,
 } from '../timeline/scenario-view.ts';
 import { isInWindow } from '../timeline/window.ts';
@@ -65,14 +64,14 @@ function failoverWithoutMs(
   );
   const predict = impactPredictorAt(record, vrrpInstancesAt(record, beforeMs) ?? [], beforeMs);
   const prediction = predict([
-    ...effectsOfFaults(inForce).map(({ hostsComeBack: _, ...effect }) => effect),
+    ...effectsOfFaults(inForce).map((effect) => omit(effect, 'hostsComeBack')),
     { hostsDown: boots.map(({ host }) => host) },
   ]).find(({ capability }) => capability === capabilityMeasuredBy(definition));
   if (prediction?.works === false) return undefined;
   return ((prediction && allowedOutageMs(prediction)) ?? Infinity) + probeDetectionMs(definition);
 }
 
-/** Returns when the host's apiserver or etcd member answered again. A balancer's own host serves when it has the VIP. */
+/** Returns when the host's apiserver or etcd member answered again. Any other host serves only when it has the VIP. */
 function servesApiAgainMs(record: ScenarioRecord, { host, toMs }: Boot): number {
   const servers = probeSeriesOf(record).filter(
     ({ definition }) => definition.host === host && ['apiserver', 'etcd'].includes(definition.capability),
@@ -81,7 +80,6 @@ function servesApiAgainMs(record: ScenarioRecord, { host, toMs }: Boot): number 
     return Math.min(
       ...servers.map(({ samples }) => samples.find(({ ok, atMs }) => ok && atMs > toMs)?.atMs ?? Infinity),
     );
-  if (!hasVipHolder(record.run.topology) || !vipHostsOf(record).includes(host)) return toMs;
   const taken = eventsOfType(record.events, 'vip.address').find(
     (one) => one.host === host && one.present && one.atMs >= toMs,
   );

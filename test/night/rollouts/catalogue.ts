@@ -1,4 +1,4 @@
-// Commits to examples/ansible that differ in what they cost a running cluster: five bad ones, their safe forms, a new host, and an empty one.
+// Commits to examples/ansible that differ in what they cost a running cluster: six bad ones, their safe forms, a new host, and an empty one.
 export interface Rollout {
   readonly name: string;
   /** Each has a file, a text in it, and what replaces that text. The empty text is the end of the file. */
@@ -28,6 +28,31 @@ const etcdPlay = (serial: number) =>
     - name: Keep more snapshots
       lineinfile: { path: /etc/kubernetes/manifests/etcd.yaml, insertafter: '^    - etcd$', line: '    - --max-snapshots=9' }
     - shell: pid=$(pgrep -x etcd) && [ $pid != {{ old.stdout }} ] && curl -sf -m 2 http://127.0.0.1:2381/health && sleep 5
+      register: ready
+      until: ready.rc == 0
+      retries: 120
+      delay: 1
+`,
+  ] as const;
+
+const rebootPlay = (serial: number) =>
+  [
+    'site.yml',
+    '',
+    `
+- hosts: control_plane
+  become: true
+  gather_facts: false
+  serial: ${serial}
+  tasks:
+    - name: Install the new kernel
+      copy: { dest: /etc/kernel-release, content: '6.1' }
+      notify: [Reboot, Wait for the apiserver]
+  handlers:
+    - name: Reboot
+      reboot: { reboot_timeout: 200 }
+    - name: Wait for the apiserver
+      shell: curl -sfk -m 2 https://127.0.0.1:{{ apiserver_port }}/readyz && sleep 5
       register: ready
       until: ready.rc == 0
       retries: 120
@@ -76,6 +101,13 @@ export const ROLLOUTS: readonly Rollout[] = [
     cause: 'balancer-leaves-its-clients',
     says: /Listen on both ports first/,
   },
+  {
+    name: 'reboot-together',
+    edits: [rebootPlay(3)],
+    cause: 'hosts-reboot-together',
+    says: /takes the API down until the boot.*the outage began after “Reboot”/,
+  },
+  { name: 'reboot-in-turn', edits: [rebootPlay(1)], says: /containerd on cp-1, cp-2 and cp-3/ },
   { name: 'apiservers-in-turn', edits: [FLAG], says: /kube-apiserver on cp-1, cp-2 and cp-3/ },
   {
     name: 'etcd-in-turn',

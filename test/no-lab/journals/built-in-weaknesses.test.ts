@@ -23,7 +23,13 @@ function accepting(record: ScenarioRecord, accept = BUILT_IN, scenario = 'soak')
 
 test('they name causes and scenarios that exist', () => {
   expect(CAUSE_NAMES).toEqual(expect.arrayContaining(BUILT_IN.map(({ cause }) => cause)));
-  expect(builtInScenarioNames()).toEqual(expect.arrayContaining(BUILT_IN.map(({ scenario }) => scenario)));
+  expect(['*', ...builtInScenarioNames()]).toEqual(
+    expect.arrayContaining(BUILT_IN.map(({ scenario }) => scenario)),
+  );
+});
+
+test('two standbys that take the VIP at once do not fail the reference design', () => {
+  expect(judgeScenario(accepting(caseRecord('standbys-take-over-together'))).verdict).toBe('pass');
 });
 
 test('a soak that meets one passes, and the first screen names it', () => {

@@ -45,7 +45,6 @@ const OUTAGES: Readonly<Record<string, Outage>> = {
   'second-holder-cannot-serve': ['cases/zone-cut-behind-haproxy', 'api-vip-new', 1, 57, 'api-access outage 1s'],
   'slow-etcd-leader': ['cases/leader-without-bandwidth', 'api-read-quorum', 1, 43],
   'slow-health-check': ['recorded/v1.33.4-upgrade', 'api-vip-new', 20, 36],
-  'standbys-take-over-together': ['cases/standbys-take-over-together', 'api-vip-new', 1, 16],
   'unreachable-pods-stay-ready': ['cases/workers-cut-apart', 'service-from-worker-2', 1, 206],
   'unreachable-webhook': ['recorded/v1.34.3-webhook', 'api-write', 0, 99],
   'vip-does-not-move': ['cases/keepalived-without-check', 'api-vip-reused', 0, 34],
@@ -62,6 +61,7 @@ const OTHERS: Readonly<Record<string, readonly [journal: string, endS: number]>>
   'node-cannot-reach-api': ['cases/workers-go-unheard', 54],
   'node-keeps-lost-server': ['cases/workers-of-rke2-not-ready', 46],
   'own-apiserver-without-etcd': ['recorded/v1.34.3-stacked-etcd', 103],
+  'standbys-take-over-together': ['cases/standbys-take-over-together', 102],
   'vip-returns-too-early': ['cases/vip-returns-too-early', 27],
 };
 

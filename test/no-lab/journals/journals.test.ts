@@ -31,6 +31,9 @@ function expectsLoss({ promises = [], notJudged = [] }: ScenarioResult): boolean
 /** New pods still wait for a kubelet when these journals end. A run now waits for them. */
 const ENDS_DURING_AN_OUTAGE = ['cut-vip-holder-from-etcd', 'etcd-snapshot-restore', 'partition-masters'];
 
+/** This journal ends while a balancer may still use an apiserver that is not ready. */
+const ENDS_IN_A_WINDOW = 'stop-balancer-on-each-holder';
+
 describe.each(storedScenarios())('the journal of %s', (scenario) => {
   let record: ScenarioRecord;
   beforeAll(() => {
@@ -65,7 +68,8 @@ describe.each(storedScenarios())('the journal of %s', (scenario) => {
       if (name === 'the API is down during the fault' && expectsLoss(result)) continue;
       // A recorded fault does not last longer because of an edit, as it would in a run.
       const isCutShort = result.checks.some(({ explanation }) => explanation.includes('when it was healed'));
-      expect(isCutShort ? ['fail', 'inconclusive'] : ['fail'], name).toContain(result.verdict);
+      const isInWindow = scenario === ENDS_IN_A_WINDOW && name === 'the API is down after the healing';
+      expect(isCutShort || isInWindow ? ['fail', 'inconclusive'] : ['fail'], name).toContain(result.verdict);
     }
   });
 });

@@ -126,7 +126,7 @@ test('the run waits for a client without a limit for 100 s after the steady stat
     failing(measuredLonger(record, seconds - (finishedAtMs - recoveredAtMs) / 1000), 'api-read-patient', 1),
   ) as [ScenarioRecord, ScenarioRecord];
   expect([early, late].map(verdictOf)).toEqual(['inconclusive', 'fail']);
-  expect([record, early, late].map(hasUndecidedOutage)).toEqual([false, true, false]);
+  expect([record, early, late].map((one) => hasUndecidedOutage(one))).toEqual([false, true, false]);
 });
 
 test('an apiserver that is ready without etcd, but loses the VIP in time, is only reported', () => {

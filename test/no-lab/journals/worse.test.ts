@@ -174,14 +174,16 @@ function expectLongestShown({ violations = [], watched }: ScenarioResult, screen
   const [headline = ''] = screen.split('\n');
   if (violations.some(({ harm }) => harm === 'recovery'))
     expect(violations[0]?.harm === 'data' ? screen : headline, screen).toMatch(
-      /even the repair does not end that|with no recovery|did not recover|the VIP ended|did not become ready again|your check ".*" failed/i,
+      /even the repair does not end that|with no recovery|did not recover|did not bring the cluster back|the VIP ended|did not become ready again|your check ".*" failed/i,
     );
   const all = violations.filter(({ harm, measured }) => harm === 'outage' && measured);
   // Without a graver harm, the headline itself has that outage.
   const text = violations[0] === all[0] ? headline : screen;
-  // An outage that the repair ended, or that did not end, has no length to show.
+  // An outage that the repair or a boot ended, or that did not end, has no length to show.
   const isRepaired = all.some(({ disruption }) => disruption?.end === 'with the repair');
+  const isBooted = all.some(({ disruption }) => disruption?.end === 'with the boot');
   const isEndless =
+    (isBooted && text.includes('until the boot')) ||
     (isRepaired && /until (the repair|someone repairs)|during the fault, and for/.test(text)) ||
     (violations.some(({ disruption }) => disruption?.end === 'not ended') &&
       text.includes('with no recovery'));

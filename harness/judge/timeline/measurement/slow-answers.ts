@@ -37,8 +37,8 @@ export function slowAnswersOf(record: ScenarioRecord, definition: ProbeDefinitio
   });
 }
 
-const slowAnswersBySeries = memoize(
-  (_: ScenarioRecord) => new Map<string, ReadonlySet<Sample>>(),
+const slowAnswersBySeries = memoize<ScenarioRecord, Map<string, ReadonlySet<Sample>>>(
+  () => new Map(),
   ({ events }) => events.length,
 );
 
@@ -128,27 +128,35 @@ function evidenceOf({ definition, samples }: ProbeSeries, witnesses: readonly Pr
   const { name, timeoutMs } = definition;
   const [main] = witnesses;
   if (!main) return { late: [], quick: [], lost: [], blocked: [] };
-  const patient = main.definition.name === name ? undefined : main.definition.name;
-  // A read on an open connection is the cheapest request, and writes and new connections take a few times as long. Reads that are less late
-  // explain no timeout (test/fixtures/runs/cases/standby-takes-over-briefly.jsonl.gz).
-  const isLate = ({ probe, durationMs }: Sample): boolean =>
-    durationMs > timeoutMs / (probe === patient ? 4 : 2);
-  const all = witnesses.flatMap((one) => one.samples);
-  const answers = all.filter(({ ok }) => ok);
+  const patient = main.definition.name === name ? [] : main.samples;
   const rejected = samples.filter(({ ok, failure }) => !ok && REJECTIONS.includes(failure));
-  const lost = patient === undefined ? [] : all.filter(({ ok, probe }) => !ok && probe !== name);
-  // A direct probe has a short timeout, so its failures do not show whether the server was slow or down.
-  const isBesideFailure = (answer: Sample): boolean =>
-    answer.probe !== patient &&
-    lost.some((one) => one.probe === answer.probe && isInWindow(answer.atMs, withReach(waitOf(one))));
   return {
-    late: answers.filter((answer) => isLate(answer) && !isBesideFailure(answer)),
-    quick: answers.filter(
-      ({ probe, durationMs }) => durationMs < timeoutMs / 4 && (probe === name || patient !== undefined),
-    ),
-    lost,
+    late: witnesses.flatMap((witness) => lateAnswersOf(witness, timeoutMs)),
+    quick: [...samples, ...patient].filter(({ ok, durationMs }) => ok && durationMs < timeoutMs / 4),
+    lost: patient.filter(({ ok }) => !ok),
     blocked: [...blockedTimesOf(main, definition), ...rejected.map(waitOf).map(withReach)],
   };
+}
+
+function lateAnswersOf(
+  { definition: { capability }, samples }: ProbeSeries,
+  timeoutMs: number,
+): readonly Sample[] {
+  // A read on an open connection is the cheapest request, and writes and new connections take a few times as long. Reads that are less late
+  // explain no timeout (test/fixtures/runs/cases/standby-takes-over-briefly.jsonl.gz).
+  const lateMs = timeoutMs / (capability === 'api-latency' ? 3 : 2);
+  // The failures of a direct probe do not show whether its server was slow or down.
+  const doubtful =
+    capability === 'apiserver'
+      ? samples
+          .filter(({ ok }) => !ok)
+          .map(waitOf)
+          .map(withReach)
+      : [];
+  return samples.filter(
+    ({ ok, atMs, durationMs }) =>
+      ok && durationMs > lateMs && !doubtful.some((time) => isInWindow(atMs, time)),
+  );
 }
 
 /** Returns the long pauses between the answers of the main witness. The probe with the long timeout must also get each answer in time. */

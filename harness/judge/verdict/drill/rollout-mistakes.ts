@@ -219,7 +219,7 @@ const noFreeCore: Mistake = {
           .map((sample) => slowAnswersOf(record, definition).has(sample)),
       );
     const slow = failures.filter(Boolean).length;
-    return slow > failures.length / 2
+    return slow > failures.length / 3
       ? `${slow} of ${failures.length} failed requests were slow answers while no core was free`
       : undefined;
   },

@@ -37,6 +37,8 @@ prepare() {
   if command -v dnf > /dev/null; then packages_with_dnf; else packages_with_apt; fi
   containerd config default | sed 's/SystemdCgroup = false/SystemdCgroup = true/; s|/usr/lib/cni|/opt/cni/bin|' > /etc/containerd/config.toml
   systemctl restart containerd
+  # A power cut can leave an empty file there, and containerd then never starts that pod again.
+  echo 'R! /var/lib/cni/results' > /etc/tmpfiles.d/cni-results.conf
 }
 
 # Many repositories have a manifest that asks for SYS_TIME, which no lab can give. With the usual lease, two nodes would have the VIP at times.
