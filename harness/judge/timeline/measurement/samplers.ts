@@ -1,7 +1,7 @@
 // Lists the samplers of a scenario, each with its series and noise reports. One sampler runs on the observer, and others run on nodes.
 import type { FaultEffect, ProberNoise, ProbesStopped, ScenarioRecord } from '../../../record/events.ts';
 import { damageFromFaults } from '../../../model/damage.ts';
-import { CONTROL_PLANE_START_TIMEOUT_MS } from '../../../model/timers.ts';
+import { podNetworkReadyMs } from '../pod-network.ts';
 import {
   eventsOfType,
   injectedFaults,
@@ -14,9 +14,6 @@ import { spansOverlap, type Span } from '../span.ts';
 
 /** The time allowed after a healing for the host to boot and the sampler's pod to start. */
 const SAMPLER_RESTART_MS = 60_000;
-const SAMPLER_POD_PREFIX = 'holdfast/holdfast-client-';
-/** The time in which holdfast finds the pod, and starts the sampler in it. */
-const START_IN_POD_MS = 10_000;
 
 /** The time allowed for each series to succeed again after a period in which nothing could be measured. */
 const SERIES_RESUME_MS = 5_000;
@@ -92,24 +89,10 @@ function samplerDowntimes(record: ScenarioRecord, host: string): Span[] {
       // kubelet starts the pod only when it has reached the API, which a fault that is still in force can prevent
       // (test/fixtures/runs/cases/node-boots-during-other-faults.jsonl.gz).
       const lastHealedMs = Math.max(...faults.flatMap((other) => (other.fromMs <= toMs ? other.toMs : [])));
-      return {
-        fromMs,
-        toMs: Math.max(lastHealedMs + SAMPLER_RESTART_MS, podReturnMs(record, host, lastHealedMs)),
-      };
+      // The pod also needs its network (test/fixtures/runs/cases/sampler-waits-for-the-pod-network.jsonl.gz).
+      const startMs = podNetworkReadyMs(record, host, lastHealedMs) ?? lastHealedMs;
+      return { fromMs, toMs: startMs + SAMPLER_RESTART_MS };
     });
-}
-
-/**
- * Returns when the sampler had to run again, going by its pod, or -Infinity. A pod network can take longer to start than the host
- * (test/fixtures/runs/cases/sampler-waits-for-the-pod-network.jsonl.gz).
- */
-function podReturnMs({ events }: ScenarioRecord, host: string, healedMs: number): number {
-  const ready = eventsOfType(events, 'pod').find(
-    ({ pod, node, ready: isReady, atMs }) =>
-      isReady && node === host && pod.startsWith(SAMPLER_POD_PREFIX) && atMs > healedMs,
-  );
-  const isInTime = ready !== undefined && ready.atMs <= healedMs + CONTROL_PLANE_START_TIMEOUT_MS;
-  return isInTime ? ready.atMs + START_IN_POD_MS : -Infinity;
 }
 
 /** A sampler on a node runs in a pod, which needs the runtime, CPU time and memory of its host. */
