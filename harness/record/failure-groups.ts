@@ -14,7 +14,7 @@ const SUCCESSES_PER_FAILURE = 4;
 export const MAX_PAUSE_MS = 8_000;
 /**
  * At a slower pace, it takes this many good requests in a row. Probes can fall into step with a balancer's turns, and then miss a lost
- * server twenty times in a row (test/fixtures/runs/cases/share-fails-at-a-slow-pace.jsonl.gz).
+ * server twenty times in a row (test/fixtures/runs/cases/dns-cause-hidden.jsonl.gz).
  */
 const MAX_PAUSE_REQUESTS = 25;
 /** If a fault is injected or healed during a longer pause, the failures after that pause are a new outage. */

@@ -1,7 +1,7 @@
 // Turns the allowances of a phase into limits: for the whole phase, for each time in which windows are open, and for the rest.
 import { slowestTerms, sumOfTermsMs, limitTerm, type TimeLimitTerms } from '../../model/time-limit.ts';
 import type { ProbeDefinition } from '../../record/events.ts';
-import { probeDetectionTerms } from '../timeline/scenario-view.ts';
+import { probeDetectionMs, probeDetectionTerms } from '../timeline/scenario-view.ts';
 import { type Span, spansOverlap } from '../timeline/span.ts';
 import { isInWindow, joinWindows, windowAfter } from '../timeline/window.ts';
 import {
@@ -47,7 +47,7 @@ export function makeLimitsPromise(
 
 /** An event also breaks the requests in flight, and a probe needs time to notice the end of an outage. */
 function asSeenBy(definition: ProbeDefinition, window: Span): Span {
-  return windowAfter(window, sumOfTermsMs(probeDetectionTerms(definition)), definition.timeoutMs);
+  return windowAfter(window, probeDetectionMs(definition), definition.timeoutMs);
 }
 
 function limitsInTime(

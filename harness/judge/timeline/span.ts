@@ -27,3 +27,8 @@ export function clipSpans<One extends Span>(spans: readonly One[], { fromMs, toM
     .map((span) => ({ ...span, fromMs: Math.max(span.fromMs, fromMs), toMs: Math.min(span.toMs, toMs) }))
     .filter((span) => span.toMs > span.fromMs);
 }
+
+/** Returns the time in which a request waited for its result. */
+export function waitOf({ atMs, durationMs }: { readonly atMs: number; readonly durationMs: number }): Span {
+  return { fromMs: atMs, toMs: atMs + durationMs };
+}

@@ -82,7 +82,7 @@ export interface CachedClusterOptions {
   readonly options: NewClusterOptions & Pick<ProvisionOptions, 'needs'>;
   /** The name of the build, which is recorded with the cluster. */
   readonly name: string;
-  /** What goes into the disks besides holdfast itself and the options. Saved disks are reused only if all of these are the same. */
+  /** The inputs of the disks, other than holdfast itself and the options. Saved disks are reused only if all of these are the same. */
   readonly inputs: string;
   readonly create: BuildOnHosts;
   /** For a cluster that needs more than its disks. */

@@ -28,7 +28,7 @@ test.each([
   ['a staged file', 'echo key > key; git add key', 'contains key'],
   ['an edited file', 'echo key >> a.sh', 'contains a.sh'],
   [
-    'an edit that Git is told to overlook',
+    'an edited file marked assume-unchanged',
     'git update-index --assume-unchanged a.sh; echo key >> a.sh',
     'contains a.sh',
   ],

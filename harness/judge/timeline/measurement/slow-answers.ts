@@ -6,7 +6,7 @@ import type { ProbeDefinition, Sample, ScenarioRecord } from '../../../record/ev
 import { memoize } from '../../../util/memoize.ts';
 import { didEtcdElectLeader } from '../elections.ts';
 import { injectedFaults, type ProbeSeries, probeSeriesOf } from '../scenario-view.ts';
-import { type Span, spanLengthMs, spansBetween, spansOverlap } from '../span.ts';
+import { type Span, spanLengthMs, spansBetween, spansOverlap, waitOf } from '../span.ts';
 import { areWindowsOpenThroughout, isInWindow, windowAfter } from '../window.ts';
 import { cpuSaturatedPeriods } from './machine.ts';
 
@@ -201,8 +201,4 @@ function wereCoresBusy(record: ScenarioRecord, time: Span): boolean {
 
 function withReach(time: Span): Span {
   return windowAfter(time, EVIDENCE_REACH_MS, EVIDENCE_REACH_MS);
-}
-
-function waitOf({ atMs, durationMs }: Sample): Span {
-  return { fromMs: atMs, toMs: atMs + durationMs };
 }

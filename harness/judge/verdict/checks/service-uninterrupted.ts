@@ -3,7 +3,7 @@ import type { Sample } from '../../../record/events.ts';
 import { pluralize } from '../../../util/text.ts';
 import { type Check, invalid, listing, pass } from '../check.ts';
 import { type ProbeSeries, probeSeriesOf } from '../../timeline/scenario-view.ts';
-import { spansOverlap, type Span } from '../../timeline/span.ts';
+import { spansOverlap, waitOf } from '../../timeline/span.ts';
 import { slowAnswersOf } from '../../timeline/measurement/slow-answers.ts';
 import { slowOrFailedControlSamples } from '../../timeline/measurement/noise-problems.ts';
 
@@ -25,12 +25,12 @@ export const serviceUninterrupted = {
       return pass(`All ${samples} requests in ${asked.length} series were answered.`, measured);
     }
     const isDoubtful = failing.every((series) => {
-      const noisy = slowOrFailedControlSamples(record, series.definition.from).map(sampleSpan);
+      const noisy = slowOrFailedControlSamples(record, series.definition.from).map(waitOf);
       const slow = slowAnswersOf(record, series.definition);
       return failedSamplesOf(series).every(
         (sample) =>
           slow.has(sample) ||
-          (sample.failure === 'timeout' && noisy.some((span) => spansOverlap(span, sampleSpan(sample)))),
+          (sample.failure === 'timeout' && noisy.some((span) => spansOverlap(span, waitOf(sample)))),
       );
     });
     const doubt = isDoubtful ? ['The machine was overloaded at the same time, which may be the cause'] : [];
@@ -54,8 +54,4 @@ function describeFailedSamples(series: ProbeSeries): string {
   const [first] = failures;
   const why = first?.detail ?? first?.failure ?? 'no reason given';
   return `${series.definition.name} failed ${pluralize(failures.length, 'time')}, first with: ${why}`;
-}
-
-function sampleSpan({ atMs, durationMs }: Sample): Span {
-  return { fromMs: atMs, toMs: atMs + durationMs };
 }

@@ -14,6 +14,7 @@ import {
 } from '../../promise/expectations/predictions.ts';
 import { recordEndMs, vrrpInstancesAt } from '../../timeline/scenario-view.ts';
 import { spanLengthMs, type Span } from '../../timeline/span.ts';
+import { joinWindows } from '../../timeline/window.ts';
 import type { VipHolderPeriod } from '../../timeline/vip-timeline.ts';
 import { certainVipTimelineOf, possibleVipTimelineOf } from '../../timeline/vip-view.ts';
 import { byWorstVerdict, judgeAgainstLimit, type Verdict } from '../../result/verdict.ts';
@@ -39,7 +40,8 @@ export const vipHeldOnce = {
     if (stretches.length === 0) {
       return { ...inconclusive('The VIP was not watched on any control-plane node.'), limit };
     }
-    const allowed = mergeOverlappingSpans(expectedSplitPeriods(record, limitMs));
+    // One fault may continue the split that another fault began.
+    const allowed = joinWindows(expectedSplitPeriods(record, limitMs));
     const certain = vipSplitPeriods(certainVipTimelineOf(record).stretches);
     // Sort by worst verdict, then put unexpected splits before allowed splits, then sort by length.
     const spells = vipSplitPeriods(stretches)
@@ -136,17 +138,6 @@ function vipSplitPeriods(stretches: readonly VipHolderPeriod[]): VipHolderPeriod
     spells[spells.length - 1] = { ...last, toMs: stretch.toMs, holders };
   }
   return spells;
-}
-
-/** Merges overlapping spans, because one fault may continue the split that another fault began. */
-function mergeOverlappingSpans(times: readonly Span[]): readonly Span[] {
-  const all: Span[] = [];
-  for (const time of times.toSorted((one, other) => one.fromMs - other.fromMs)) {
-    const last = all.at(-1);
-    if (!last || time.fromMs > last.toMs) all.push(time);
-    else all[all.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, time.toMs) };
-  }
-  return all;
 }
 
 /** The time that a resumed or restarted keepalived needs to receive its first advert. */
