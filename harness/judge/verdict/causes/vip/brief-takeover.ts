@@ -16,9 +16,8 @@ import {
   proofSpan,
   vipReleases,
 } from '../cause.ts';
+import { findBriefHolder, MAX_BRIEFLY_HELD_MS } from './brief-holder.ts';
 
-/** A standby that can hear the VIP holder gives up the VIP at the next advert, which is within this time. */
-const MAX_BRIEF_TAKEOVER_MS = 2_000;
 /** The remedy sets garp_lower_prio_delay to 1 s, so it helps only if clients were misled for longer than that. */
 const MIN_MISLED_MS = 1_000;
 
@@ -37,34 +36,28 @@ export const briefTakeover: Cause = {
   },
 };
 
-function proveBriefTakeover(
-  record: ScenarioRecord,
-  { host, atMs: releasedMs }: VipAddressEvent,
-): CauseProof | undefined {
-  const taken = eventsOfType(record.events, 'vip.address').findLast(
-    (one) => one.host === host && one.present && one.atMs <= releasedMs,
-  );
-  if (!taken || releasedMs - taken.atMs > MAX_BRIEF_TAKEOVER_MS) return undefined;
-  const entries = eventsOfType(record.events, 'arp.entry').filter((entry) => entry.host !== undefined);
-  const isMisled = entries.findLast(({ atMs }) => atMs <= releasedMs + MIN_MISLED_MS)?.host === host;
-  const back = entries.find((entry) => entry.atMs > releasedMs + MIN_MISLED_MS && entry.host !== host);
+function proveBriefTakeover(record: ScenarioRecord, release: VipAddressEvent): CauseProof | undefined {
+  const { host, atMs: releasedMs } = release;
+  const brief = findBriefHolder(record, release, MIN_MISLED_MS);
+  if (!brief) return undefined;
+  const { takenMs, back } = brief;
   // A host that is cut off has the VIP too.
-  const holder = vipHoldersAt(record, releasedMs + MIN_MISLED_MS).find((one) => one === back?.host);
-  if (holder === undefined || !isMisled || !back) return undefined;
+  const holder = vipHoldersAt(record, releasedMs + MIN_MISLED_MS).find((one) => one === back.host);
+  if (holder === undefined) return undefined;
   const meanwhile = apiClientSamples(record).filter(({ atMs }) => atMs > releasedMs && atMs < back.atMs);
   if (meanwhile.filter(({ ok }) => !ok).length <= meanwhile.length / 2) return undefined;
   const lowered = eventsOfType(record.events, 'vrrp.advert').some(
     (advert, index, all) =>
       advert.host === holder &&
-      advert.atMs < taken.atMs &&
-      advert.atMs > taken.atMs - MAX_BRIEF_TAKEOVER_MS &&
+      advert.atMs < takenMs &&
+      advert.atMs > takenMs - MAX_BRIEFLY_HELD_MS &&
       all.slice(index).some((later) => later.host === holder && later.priority > advert.priority),
   );
   const effectMs = back.atMs - releasedMs;
   return {
     steps: [
       {
-        atMs: taken.atMs,
+        atMs: takenMs,
         text: `${host} takes the VIP${lowered ? `, because the health check on ${holder} has failed` : ''}`,
       },
       { atMs: releasedMs, text: `${host} gives it up again, but clients still send to ${host}` },

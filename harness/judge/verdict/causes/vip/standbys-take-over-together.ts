@@ -14,11 +14,10 @@ import {
   proofSpan,
   vipReleases,
 } from '../cause.ts';
+import { findBriefHolder } from './brief-holder.ts';
 
 /** A standby that takes the VIP later than this after another has had time to hear its advert. */
 const MAX_APART_MS = 500;
-/** The standby with the lower priority gives way at the other's first advert. */
-const MAX_HELD_MS = 2_000;
 /** The entry of a client follows a gratuitous ARP within this time. */
 const ARP_DELAY_MS = 250;
 
@@ -38,22 +37,19 @@ export const standbysTakeOverTogether: Cause = {
   },
 };
 
-function proveAt({ events }: ScenarioRecord, release: VipAddressEvent): CauseProof | undefined {
+function proveAt(record: ScenarioRecord, release: VipAddressEvent): CauseProof | undefined {
   const { host, atMs: releasedMs } = release;
-  const takeovers = eventsOfType(events, 'vip.address').filter(
-    ({ present, source }) => present && source === 'event',
-  );
-  const taken = takeovers.findLast((one) => one.host === host && one.atMs <= releasedMs);
-  if (!taken || releasedMs - taken.atMs > MAX_HELD_MS) return undefined;
-  const rival = takeovers.find((one) => one.host !== host && Math.abs(one.atMs - taken.atMs) <= MAX_APART_MS);
-  const entries = eventsOfType(events, 'arp.entry').filter((entry) => entry.host !== undefined);
-  const isMisled = entries.findLast(({ atMs }) => atMs <= releasedMs + ARP_DELAY_MS)?.host === host;
-  const back = entries.find((entry) => entry.atMs > releasedMs && entry.host !== host);
-  if (!rival || !isMisled || !back) return undefined;
+  const brief = findBriefHolder(record, release, ARP_DELAY_MS);
+  if (!brief) return undefined;
+  const { takenMs, back } = brief;
+  const rival = eventsOfType(record.events, 'vip.address')
+    .filter(({ present, source }) => present && source === 'event')
+    .find((one) => one.host !== host && Math.abs(one.atMs - takenMs) <= MAX_APART_MS);
+  if (!rival) return undefined;
   const effectMs = back.atMs - releasedMs;
   return {
     steps: [
-      { atMs: Math.min(taken.atMs, rival.atMs), text: `${host} and ${rival.host} both take the VIP` },
+      { atMs: Math.min(takenMs, rival.atMs), text: `${host} and ${rival.host} both take the VIP` },
       { atMs: releasedMs, text: `${host} gives it up again, but clients still send to ${host}` },
       { atMs: back.atMs, text: `clients send to ${back.host}` },
     ],
