@@ -57,7 +57,7 @@ export const COMMITS: readonly Commit[] = [
     'kubernetes-sigs/kubespray/pull/5150',
   ),
   measured('firewall-forgets-workers', POWER, /open .*8443 .*for worker-1 and worker-2/i),
-  surveyed('third-priority-low', STOP, /still has priority 125/),
+  surveyed('third-priority-low', STOP, /still has priority 50/),
   surveyed('one-dns-pod', STOP, /DNS of the cluster runs on cp-3 alone/),
   surveyed('small-quota', STOP, /may grow only to 82 MiB/),
   { name: 'stats-page', scenario: STOP },
