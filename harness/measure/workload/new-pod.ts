@@ -12,6 +12,8 @@ const NEW_POD_NAME_PREFIX = 'holdfast-new-pod-';
 const POD_DEADLINE_S = 120;
 /** Kubernetes' pause images run as this user too. */
 const NON_ROOT_USER_ID = 65_535;
+/** Without a request, a pod gets a five-hundredth of a busy node, and its start would measure that instead of the control plane. */
+const RESOURCES = { requests: { cpu: '25m' } };
 
 export function belongsToNewPodProbe(namespace: string, name: string): boolean {
   return namespace === NAMESPACE && name.startsWith(NEW_POD_NAME_PREFIX);
@@ -44,7 +46,9 @@ export function newPodManifest(name: string, { image, owner }: NewPodProbeConfig
       enableServiceLinks: false,
       restartPolicy: 'Never',
       terminationGracePeriodSeconds: 0,
-      containers: [{ name: 'pod', image, imagePullPolicy: 'IfNotPresent', securityContext }],
+      containers: [
+        { name: 'pod', image, imagePullPolicy: 'IfNotPresent', resources: RESOURCES, securityContext },
+      ],
     },
   };
 }

@@ -3,13 +3,13 @@
 import type Docker from 'dockerode';
 import { GuestPower, type PowerCommand } from '../../../hosts/guest-power.ts';
 import type { Host, PowerState, PreparedPowerCut } from '../../../hosts/host.ts';
-import { setCgroupLimitCommand } from '../../../hosts/cgroup-limits.ts';
 import type { SystemdWaitOptions } from '../../../hosts/systemd.ts';
-import { API_PORT } from '../../../domain/ports.ts';
+import type { HostRole } from '../../../domain/description.ts';
 import { EnvironmentError } from '../../../util/errors.ts';
 import { httpStatusOfError } from '../../../util/http-status.ts';
 import { sleepFor } from '../../../util/wait.ts';
 import { replaceWithBlankContainer } from './blank-host.ts';
+import { bootThrottleScript } from './boot-throttle.ts';
 import { preparePowerCut } from './power-cut.ts';
 
 export const BOOT_TIMEOUT_MS = 120_000;
@@ -20,40 +20,23 @@ const SHUTDOWN_TIMEOUT_S = 60;
  */
 const MIN_OFF_MS = 5_000;
 
-/**
- * This script cuts a booting control-plane node's CPU share to an eighth, until its apiserver is ready or a minute has passed. Unlike real
- * machines, lab hosts share their CPUs, so the boot would otherwise make requests to the other control-plane nodes time out.
- */
-const THROTTLE_DURING_BOOT_SCRIPT = `ls /etc/kubernetes/manifests/kube-apiserver* > /dev/null 2>&1 || exit 0
-mkdir /run/holdfast-starting || exit 0
-trap 'rmdir /run/holdfast-starting' EXIT
-file=/sys/fs/cgroup/cpu/cpu.shares
-[ -e $file ] || file=/sys/fs/cgroup/cpu.weight
-share=$(cat $file) || exit 0
-${setCgroupLimitCommand('$file', '$((share / 8 + 1))')} || exit 0
-port=$(sed -n 's/.*--secure-port=\\([0-9]*\\).*/\\1/p' /etc/kubernetes/manifests/kube-apiserver* | head -n 1)
-end=$(($(date +%s) + 60))
-while [ "$(date +%s)" -lt "$end" ]; do
-  case $(curl -sk -m 1 -o /dev/null -w '%{http_code}' https://127.0.0.1:\${port:-${API_PORT}}/healthz) in 200 | 401) break ;; esac
-  sleep 1
-done
-${setCgroupLimitCommand('$file', '"$share"')}`;
-
 export class ContainerPower extends GuestPower {
   protected readonly boot: SystemdWaitOptions;
   readonly #docker: Docker;
   readonly #container: Docker.Container;
   readonly #observer: Docker.Container;
+  readonly #roles: readonly HostRole[];
 
   /** @param names the host's container, and the observer's, whose image has the programs for a power cut */
   constructor(
     docker: Docker,
     names: { readonly container: string; readonly observer: string },
     host: Host,
-    boot: Pick<SystemdWaitOptions, 'accepts'>,
+    { roles, ...boot }: Pick<SystemdWaitOptions, 'accepts'> & { readonly roles: readonly HostRole[] },
   ) {
     super(host);
     this.boot = { timeoutMs: BOOT_TIMEOUT_MS, ...boot };
+    this.#roles = roles;
     this.#docker = docker;
     this.#container = docker.getContainer(names.container);
     this.#observer = docker.getContainer(names.observer);
@@ -81,7 +64,7 @@ export class ContainerPower extends GuestPower {
     await super.on(signal);
     if (!wasOff) return;
     // The script runs detached, so that it restores the CPU share even if holdfast is killed.
-    const exec = await this.#container.exec({ Cmd: ['sh', '-c', THROTTLE_DURING_BOOT_SCRIPT] });
+    const exec = await this.#container.exec({ Cmd: ['sh', '-c', bootThrottleScript(this.#roles)] });
     (await exec.start({ Detach: true })).resume();
   }
 

@@ -246,7 +246,7 @@ export class ContainersProvider implements Provider {
         this.#docker,
         { container: containerName(runId, name), observer: containerName(runId, observer.name) },
         host(name),
-        acceptedBootOf(topology),
+        { ...acceptedBootOf(topology), roles: topology.hosts.find((one) => one.name === name)?.roles ?? [] },
       );
     // Without an explicit setting, socketPath is a function that searches for the socket.
     const { socketPath: configured } = this.#docker.modem as { readonly socketPath?: unknown };
