@@ -6,6 +6,16 @@ import {
   WORKLOAD_SCENARIO_PROBES,
 } from '../harness/scenario-helpers.ts';
 
+/**
+ * The first step includes the failover that the design promises for new pods: a new scheduler (23.8 s), kubelets that give up a silent
+ * connection (45 s), and the start of the pods (30 s).
+ */
+const STEPS = [
+  [12, 100_000],
+  [3, 45_000],
+  [6, 45_000],
+] as const;
+
 export default scenario({
   hypothesis:
     'While master2 is down, logapi scales from 6 to 12, to 3 and back to 6 replicas without a failed ' +
@@ -14,6 +24,7 @@ export default scenario({
   needs: ['workload', 'separate workers'],
   checks: ['demands-kept', 'service-uninterrupted'],
   probes: WORKLOAD_SCENARIO_PROBES,
+  bodyTimeoutMs: 300_000,
   otherChanges: [
     'a second Service for logapi exists for a while',
     'logapi is scaled to 12, to 3 and back to 6 replicas',
@@ -22,9 +33,8 @@ export default scenario({
     // The VIP may have moved in an earlier scenario, and until nodes notice that, they miss changes of pods.
     await demandNewService({ cluster, demand }, 90_000);
     await inject('powerCut');
-    for (const replicas of [12, 3, 6]) {
-      // If master2 ran the leading controllers, others take over after 23.8 s; the pods themselves start within seconds.
-      await demand(`${replicas} replicas of logapi available`, 45_000, async () => {
+    for (const [replicas, timeoutMs] of STEPS) {
+      await demand(`${replicas} replicas of logapi available`, timeoutMs, async () => {
         if ((await logapi.state()).wanted !== replicas) await logapi.scaleTo(replicas);
         return describeIncompleteRollout(await logapi.state(), { replicas, version: 'v1' });
       });
