@@ -47,6 +47,14 @@ test('without a fault, every new pod must start', () => {
   expect(predict([], 'new-pod', TOPOLOGY).expected).toBe('must-not-fail');
 });
 
+test('new pods must recover from the loss of a worker, but not from that of the last', () => {
+  const worksWithout = (hostsDown: readonly string[]): boolean | undefined =>
+    predict([{ processesDown: hostsDown.map((host) => ({ host, process: 'kubelet' })) }], 'new-pod', TOPOLOGY)
+      .works;
+  expect(worksWithout([NODES[0]])).toBe(true);
+  expect(worksWithout(NODES)).toBeUndefined();
+});
+
 test('while one etcd member is slow, all of them may fail their health checks', () => {
   const [slow, other] = NODES;
   const effect = { impaired: [{ host: slow, by: 'its disk is slow' }] };

@@ -191,6 +191,9 @@ export function newPodOutcome(plane: ControlPlaneState, writes: CapabilityOutcom
   const lost = nodes.filter(
     (node) => !POD_STARTING_PROGRAMS.every((program) => damage.runsProcess(node, program)),
   );
+  const workers = workerNames(plane);
+  if (workers.length > 0 && workers.every((worker) => lost.includes(worker)))
+    return createOutcome(undefined, 'no worker can start a pod, and the control-plane nodes may be tainted');
   const removed = endpointRemovalTime(topology);
   const change = [...writes.terms, ...leaderChangeTerms(plane)];
   const waits = [

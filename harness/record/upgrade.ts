@@ -18,6 +18,8 @@ import { hasUserPodNetwork } from '../domain/topology/user-files.ts';
 import type {
   FaultHealed,
   FaultPrepared,
+  HostChange,
+  HostsChanged,
   IncompleteLog,
   JournalEvent,
   LogName,
@@ -299,7 +301,8 @@ export function upgradeScenarioEvents(
   events: readonly JournalEvent[],
   description: Description,
 ): readonly JournalEvent[] {
-  return events.map((event) => {
+  return withoutRefusedStreams(events).map((event) => {
+    if (event.type === 'drill.changed') return { ...event, boots: event.boots ?? inferBoots(event, events) };
     if (event.type === 'fault.healed' && event.fromMs === undefined)
       return { ...event, fromMs: estimateHealingStartMs(event, events) };
     if (event.type === 'fault.prepared') return withPortCuts(event, description);
@@ -315,6 +318,28 @@ export function upgradeScenarioEvents(
       ? event
       : { ...event, parts: { [CONTROL_PLANE_PODS_KEY]: ready.join('\n'), ...event.parts } };
   });
+}
+
+/**
+ * The first HTTP/2 probes were anonymous, so the apiserver closed their connections, and they did not repeat a request that it refused for
+ * that reason. Clients do, so the outcome of such a request is unknown.
+ */
+function withoutRefusedStreams(events: readonly JournalEvent[]): readonly JournalEvent[] {
+  const anonymous = events
+    .filter((event) => event.type === 'probes.started')
+    .flatMap(({ probes }) => probes.filter((one) => one.httpVersion === '2' && !one.authenticated))
+    .map(({ name }) => name);
+  return events.filter(
+    (one) =>
+      !(one.type === 'sample' && anonymous.includes(one.probe) && one.detail?.endsWith('REFUSED_STREAM')),
+  );
+}
+
+/** Old journals show a boot as a host whose monitor has ended, and whose container runtime has started again. */
+function inferBoots({ restarts }: HostsChanged, events: readonly JournalEvent[]): readonly HostChange[] {
+  const hasMonitorEnded = (host: string): boolean =>
+    events.some((one) => one.type === 'note' && one.text.startsWith(`${host}: address monitor ended`));
+  return restarts.filter(({ host, name }) => name === 'containerd' && hasMonitorEnded(host));
 }
 
 /** Adds `portCuts` to a cut of some ports. In old journals, its effect lists only the impaired hosts. */

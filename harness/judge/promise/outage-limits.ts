@@ -98,6 +98,7 @@ function limitsWith(
   return {
     longestMs: sumOfTermsMs(longest),
     totalMs: sumOfTermsMs(total),
+    windows: allowances.flatMap(({ windows }) => windows),
     terms: { longestMs: longest, totalMs: total },
   };
 }

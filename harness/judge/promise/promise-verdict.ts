@@ -5,22 +5,19 @@ import { ALWAYS_MERGED_PAUSE_MS } from '../../record/failure-groups.ts';
 import { formatVerdictTimeRange, decimalsToTellFromLimit, formatVerdictTime } from '../../util/text.ts';
 import { describeTerms } from '../../model/time-limit.ts';
 import { type ExpectationResult, unexpected } from './expectations/comparison-of-states.ts';
-import type { ScenarioPhase } from './expectations/predictions.ts';
-import { outagesWithin } from '../timeline/outages.ts';
 import { longestOutageOf, type Streak } from '../timeline/streaks.ts';
-import type { Span } from '../timeline/span.ts';
 import { type DurationBounds, judgeAgainstLimit, VERDICTS } from '../result/verdict.ts';
 import { judgeExpectedLoss } from './expected-loss.ts';
-import type { SeriesInPhase } from './series-in-phase.ts';
-import { type RecoveryDeadline, deadlineEndMs, type LimitsPromise, type DesignPromise } from './promise.ts';
+import { describeTimeInPhase, type SeriesInPhase } from './series-in-phase.ts';
+import { judgeTotalOutage } from './total-outage.ts';
+import {
+  type RecoveryDeadline,
+  deadlineEndMs,
+  type LimitsPromise,
+  type DesignPromise,
+  type PromiseVerdict,
+} from './promise.ts';
 import type { JudgedOutage } from '../result/promises.ts';
-
-export interface PromiseVerdict extends ExpectationResult {
-  /** The outage that decided the verdict, or the longest outage if all limits were met. Absent if nothing failed. */
-  readonly figure?: JudgedOutage | undefined;
-  /** The verdict on each outage, or sum of outages, that did not clearly meet its limit. */
-  readonly broken?: readonly PromiseVerdict[];
-}
 
 export function judgePromise(part: SeriesInPhase, promised: DesignPromise): PromiseVerdict {
   const longest = longestOutageOf(part.streaks);
@@ -253,62 +250,8 @@ function outlastsRecord({ open, phase }: SeriesInPhase, outage: Streak): boolean
   return outage === open && phase.endsWith === 'record' && outage.failures > 1;
 }
 
-/** Compares the total time of all requests that failed after the deadline with its limit. Empty if the limit is met. */
-function judgeTotalOutage(
-  part: SeriesInPhase,
-  outages: readonly Streak[],
-  { totalMs, deadline, terms }: LimitsPromise,
-): PromiseVerdict[] {
-  const { definition, phase } = part;
-  const lateMs = deadline ? deadlineEndMs(deadline) : -Infinity;
-  const failed = part.samples.filter(
-    ({ ok, atMs, uncertaintyMs = 0 }) =>
-      !ok &&
-      atMs - uncertaintyMs > lateMs &&
-      outages.some((one) => atMs >= one.startMs && atMs <= one.lastFailedMs),
-  );
-  const [startMs, toMs] = [failed[0]?.atMs, failed.at(-1)?.atMs];
-  if (startMs === undefined || toMs === undefined) return [];
-  // A single outage counts from its first failure to its last, as it does for the limit on single outages.
-  const isSingle = outages.filter(({ lastFailedMs }) => lastFailedMs >= startMs).length === 1;
-  const sumMs = (failed.length - Number(isSingle)) * definition.intervalMs;
-  if (sumMs <= totalMs) return [];
-  // Only the failures after the deadline count, but the explanation also says when the first outage began.
-  const fromMs = part.streaks[0]?.startMs ?? startMs;
-  const all = part.samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
-  const counted = fromMs < startMs ? `the ${failed.length} after it had to be back` : 'together they';
-  const sum = { lowerMs: sumMs, upperMs: sumMs, limitMs: totalMs };
-  const measured = { ...sum, of: 'sum', terms: terms.totalMs } as const;
-  const decimals = decimalsToTellFromLimit(totalMs, sum.lowerMs);
-  return [
-    {
-      verdict: 'fail',
-      text: `failed in ${all.filter(({ ok }) => !ok).length} of ${all.length} requests within ${formatVerdictTime(toMs - fromMs)}, starting ${describeTimeInPhase(phase, fromMs)}; ${counted} stand for ${formatVerdictTime(sum.lowerMs, decimals)}, and the design allows ${formatVerdictTime(totalMs, decimals)}`,
-      moment: trimStrayFailures(part, { fromMs: startMs, toMs }, totalMs),
-      figure: { ...sum, isSum: true },
-      measured,
-    },
-  ];
-}
-
-/** Narrows a time span to its large outages, if the remaining stray failures alone would have met the limit. */
-function trimStrayFailures({ samples, definition }: SeriesInPhase, time: Span, limitMs: number): Span {
-  const { intervalMs, timeoutMs } = definition;
-  const all = outagesWithin(samples, definition, time);
-  const large = all.filter(({ failures }) => failures * intervalMs > timeoutMs);
-  const straysMs = all.reduce((sum, one) => sum + (large.includes(one) ? 0 : one.failures * intervalMs), 0);
-  const [first, last] = [large[0], large.at(-1)];
-  return first && last && straysMs <= limitMs ? { fromMs: first.startMs, toMs: last.lastFailedMs } : time;
-}
-
 function outageMoment({ open, backMs }: SeriesInPhase, outage: Streak): ExpectationResult['moment'] {
   return { fromMs: outage.startMs, toMs: outage === open ? backMs : outage.endMs };
-}
-
-function describeTimeInPhase({ kind, fault, since, untilMs }: ScenarioPhase, atMs: number): string {
-  if (kind === 'baseline') return `${formatVerdictTime(untilMs - atMs)} before the fault`;
-  const event = kind === 'return' ? 'healing began' : fault ? 'fault' : 'start';
-  return `${formatVerdictTime(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
 }
 
 function describeFailureKinds(kinds: ReadonlyMap<FailureKind, number>): string {

@@ -2,6 +2,8 @@
 import type { ProbeDefinition, ScenarioRecord } from '../../record/events.ts';
 import { sumOfTermsMs, type TimeLimitTerms } from '../../model/time-limit.ts';
 import type { CapabilityPrediction } from '../../model/prediction.ts';
+import type { JudgedOutage } from '../result/promises.ts';
+import type { ExpectationResult } from './expectations/comparison-of-states.ts';
 import type { ScenarioPhase } from './expectations/predictions.ts';
 import { probeDetectionTerms, type ProbeSeries } from '../timeline/scenario-view.ts';
 import type { Span } from '../timeline/span.ts';
@@ -10,8 +12,10 @@ export type DesignPromise = LimitsPromise | LossPromise | UnjudgedPromise;
 
 export interface OutageLimits {
   readonly longestMs: number;
-  /** The limit for all failures together, counted as failed requests × probe interval. */
+  /** The limit for all outages together. */
   readonly totalMs: number;
+  /** A window bounds the length of the outages in it, so only their failed requests count towards the total. */
+  readonly windows: readonly Span[];
   readonly terms: { readonly longestMs: TimeLimitTerms; readonly totalMs: TimeLimitTerms };
   readonly because: string;
 }
@@ -45,6 +49,13 @@ export interface LossPromise {
 export interface UnjudgedPromise {
   readonly kind: 'not judged';
   readonly because: string;
+}
+
+export interface PromiseVerdict extends ExpectationResult {
+  /** The outage that decided the verdict, or the longest outage if all limits were met. Absent if nothing failed. */
+  readonly figure?: JudgedOutage | undefined;
+  /** The verdict on each outage, or sum of outages, that did not clearly meet its limit. */
+  readonly broken?: readonly PromiseVerdict[];
 }
 
 export interface RecoveryDeadline {

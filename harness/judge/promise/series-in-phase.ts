@@ -1,5 +1,6 @@
 // Divides the samples of a series among the phases of a scenario.
 import type { ProbeDefinition, Sample } from '../../record/events.ts';
+import { formatVerdictTime } from '../../util/text.ts';
 import type { ScenarioPhase } from './expectations/predictions.ts';
 import { type Streak, streaksOf } from '../timeline/streaks.ts';
 import type { DesignPromise } from './promise.ts';
@@ -84,4 +85,10 @@ function streaksSplitAtDeadline(
   return last === -1
     ? streaksOf(samples)
     : [...streaksOf(samples.slice(0, last + 1)), ...streaksOf(samples.slice(last))];
+}
+
+export function describeTimeInPhase({ kind, fault, since, untilMs }: ScenarioPhase, atMs: number): string {
+  if (kind === 'baseline') return `${formatVerdictTime(untilMs - atMs)} before the fault`;
+  const event = kind === 'return' ? 'healing began' : fault ? 'fault' : 'start';
+  return `${formatVerdictTime(Math.abs(atMs - since.fromMs))} ${atMs < since.fromMs ? 'before' : 'after'} the ${event}`;
 }

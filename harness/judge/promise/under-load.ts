@@ -9,8 +9,7 @@ import { eventsOfType } from '../timeline/scenario-view.ts';
 import { spansOverlap } from '../timeline/span.ts';
 import type { Streak } from '../timeline/streaks.ts';
 import { isInWindow, windowAfter } from '../timeline/window.ts';
-import type { DesignPromise } from './promise.ts';
-import type { PromiseVerdict } from './promise-verdict.ts';
+import type { DesignPromise, PromiseVerdict } from './promise.ts';
 import { type SeriesInPhase, withoutFailures } from './series-in-phase.ts';
 import { judgePromiseInWindows } from './window-verdict.ts';
 

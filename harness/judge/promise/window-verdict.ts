@@ -1,8 +1,8 @@
 // Judges a promise so that each allowance covers only the failures in its own window.
 import type { Sample } from '../../record/events.ts';
 import { isInWindow } from '../timeline/window.ts';
-import { deadlineEndMs, type DesignPromise } from './promise.ts';
-import { judgePromise, type PromiseVerdict } from './promise-verdict.ts';
+import { deadlineEndMs, type DesignPromise, type PromiseVerdict } from './promise.ts';
+import { judgePromise } from './promise-verdict.ts';
 import { type SeriesInPhase, withoutFailures } from './series-in-phase.ts';
 
 export function judgePromiseInWindows(part: SeriesInPhase, promised: DesignPromise): PromiseVerdict {

@@ -49,7 +49,7 @@ const promiseResultSchema = z
     totalMs: durationMsSchema
       .optional()
       .describe(
-        'promise for the sum of the outages after the recovery, counted as failed requests × probe interval',
+        'promise for the sum of the outages after the recovery; within a window, only failed requests count',
       ),
     terms: z
       .object({

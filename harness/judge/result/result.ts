@@ -33,7 +33,7 @@ import { writesSchema } from './writes.ts';
 
 export const RESULT_SCHEMA_VERSION = 2;
 /** Raise this when the same journal gets another verdict or other figures, so that the gate does not take that for a regression. */
-export const RULES_VERSION = 3;
+export const RULES_VERSION = 4;
 
 const timestampSchema = z.iso.datetime().describe('UTC');
 const verdictSchema = z.enum(VERDICTS);

@@ -43,7 +43,7 @@ export const judgedDurationSchema = z
     of: z
       .enum(['length', 'sum', 'fault', 'healing'])
       .describe(
-        'length: how long it lasted; sum: failed requests × probe interval; fault, healing: the time from then until it ended',
+        'length: how long it lasted; sum: several outages together, of which only the failed requests count within a window; fault, healing: the time from then until it ended',
       ),
     lowerMs: durationMsSchema.describe('lower bound, in milliseconds'),
     upperMs: durationMsSchema.optional().describe('upper bound; absent if the end is unknown'),

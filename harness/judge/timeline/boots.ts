@@ -27,18 +27,9 @@ export function bootsOf(record: ScenarioRecord): readonly Boot[] {
 
 /** Returns the last boot of each host that the commands of a change have rebooted. */
 export function bootsOfChange(record: ScenarioRecord): readonly HostChange[] {
-  const { boots, restarts = [] } = eventsOfType(record.events, 'drill.changed').at(-1) ?? {};
+  const { boots = [] } = eventsOfType(record.events, 'drill.changed').at(-1) ?? {};
   const hit = injectedFaults(record).flatMap(({ prepared }) => prepared.target.split(','));
-  return (boots ?? bootsAmong(record, restarts)).filter(({ host }) => !hit.includes(host));
-}
-
-/** A journal without `boots` shows a boot as a host whose monitor has ended, and whose container runtime has started again. */
-function bootsAmong({ events }: ScenarioRecord, restarts: readonly HostChange[]): readonly HostChange[] {
-  const notes = eventsOfType(events, 'note');
-  return restarts.filter(
-    ({ host, name }) =>
-      name === 'containerd' && notes.some(({ text }) => text.startsWith(`${host}: address monitor ended`)),
-  );
+  return boots.filter(({ host }) => !hit.includes(host));
 }
 
 function directSeriesOf(record: ScenarioRecord, host: string): readonly ProbeSeries[] {

@@ -25,8 +25,9 @@ test('a failed night fits one screen, with verdict, remedy and the next step', (
   const text = brief(gunzipSync(readFileSync(NIGHT)).toString());
   const height = text.split('\n').reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / 120)), 0);
   expect(height).toBeLessThan(40);
-  expect(text).toMatch(/^\nFAIL Losing a standby node [^]*→ Set .*election-timeout[^]*To run it again: /);
-  expect(text.match(/^Fails /gm), 'one row for each failure').toHaveLength(7);
+  expect(text).toMatch(/^\nFAIL A hanging kube-vip [^]*→ Set .*election-timeout[^]*To run it again: /);
+  expect(text.match(/^Fails /gm), 'one row for each failure that fits').toHaveLength(5);
+  expect(text).toContain('The report has 4 more rows');
   expect(text, 'the longest outages are in their rows').toMatch(
     /^Fails +Active node: isolated +API down for 20 s/m,
   );

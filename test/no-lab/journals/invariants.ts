@@ -82,8 +82,16 @@ export function expectTrueFigures(record: ScenarioRecord, result: ScenarioResult
     ...(result.promises ?? []).filter(({ probe, fromMs, untilMs, outage, verdict }) => {
       if (!outage) return false;
       const { timeoutMs = 0, intervalMs = 0 } = series.get(probe)?.definition ?? {};
-      const [failedMs, failures] = seen(probe, fromMs - 2 * timeoutMs, untilMs + 1);
-      const isBacked = outage.lowerMs <= (outage.isSum ? failures * intervalMs : failedMs + 0.001);
+      const [failedMs] = seen(probe, fromMs - 2 * timeoutMs, untilMs + 1);
+      const inOutages = result.outages
+        .filter(
+          (one) =>
+            one.probe === probe &&
+            one.startMs <= untilMs &&
+            (one.endMs ?? Infinity) >= fromMs - 2 * timeoutMs,
+        )
+        .reduce((sum, { samples }) => sum + samples, 0);
+      const isBacked = outage.lowerMs <= (outage.isSum ? inOutages * intervalMs : failedMs + 0.001);
       return !isBacked || (verdict === 'pass' && outage.lowerMs > (outage.limitMs ?? Infinity));
     }),
   ];

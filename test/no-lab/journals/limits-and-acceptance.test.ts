@@ -130,10 +130,7 @@ test('the run waits for a client without a limit for 100 s after the steady stat
 });
 
 test('an apiserver that is ready without etcd, but loses the VIP in time, is only reported', () => {
-  // The journal ends during an outage of an open connection.
-  const record = journalRecord('recorded/v1.36.2-cut-vip-holder-from-etcd');
-  expect(verdictOf(record)).toBe('inconclusive');
-  expect(judgeScenario(measuredLonger(record, 1))).toMatchObject({
+  expect(judgeScenario(journalRecord('recorded/v1.36.2-cut-vip-holder-from-etcd'))).toMatchObject({
     verdict: 'pass',
     mispredicted: [expect.stringContaining('should have failed')],
   });

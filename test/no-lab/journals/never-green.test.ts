@@ -2,7 +2,7 @@
 import { crc32 } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { judgeScenario } from '../../../harness/judge/assembly/judge.ts';
-import { judgedPromises } from '../../../harness/judge/promise/judged.ts';
+import { type JudgedPromise, judgedPromises } from '../../../harness/judge/promise/judged.ts';
 import { deadlineEndMs } from '../../../harness/judge/promise/promise.ts';
 import { probeSeriesOf, recordEndMs } from '../../../harness/judge/timeline/scenario-view.ts';
 import type { JournalEvent, Sample, ScenarioRecord } from '../../../harness/record/events.ts';
@@ -67,29 +67,34 @@ function brokenLimitsOf(record: ScenarioRecord, sinceMs: number): number[] {
   return [...new Set(lengthsMs)];
 }
 
+function lastPromiseOf(record: ScenarioRecord): JudgedPromise | undefined {
+  return judgedPromises(record).findLast(({ part }) => part.definition.name === API);
+}
+
 function expectNeverGreen(record: ScenarioRecord, seed: number): void {
   const endMs = recordEndMs(record);
-  const lastPromise = judgedPromises(record).findLast(({ part }) => part.definition.name === API);
+  const lastPromise = lastPromiseOf(record);
   const { verdict, checks } = judgeScenario(record);
   // An interrupted record never reaches the steady state, which closes some windows.
   if (verdict === 'invalid' || record.finished?.error !== undefined) return;
 
-  if (
-    lastPromise?.part.phase.inForce.length === 0 &&
-    checks.some(({ name }) => name === 'outcome-as-expected')
-  ) {
+  const isPromised =
+    lastPromise?.part.phase.inForce.length === 0 && checks.some(({ name }) => name === 'outcome-as-expected');
+  if (isPromised) {
     const { intervalMs, timeoutMs } = lastPromise.part.definition;
     const late = withSequel(record, { forMs: 2 * (timeoutMs + intervalMs), failure: () => 'reset' });
-    const { verdict: promised } =
-      judgedPromises(late).findLast(({ part }) => part.definition.name === API) ?? {};
-    expect(promised, 'a late outage').toBe('fail');
+    expect(lastPromiseOf(late)?.verdict, 'a late outage').toBe('fail');
   }
 
   const limited = withLimit(record, 'api outage 40s');
   const [intervalMs = NaN, oneIn] = [PACES_MS[seed % PACES_MS.length], 3 + (seed % 3)];
   const failure = (index: number): Sample['failure'] => (index % oneIn === 0 ? 'timeout' : undefined);
   const share = withSequel(limited, { forMs: 120_000, intervalMs, failure });
-  expect(brokenLimitsOf(share, endMs), `one request in ${oneIn}, every ${intervalMs} ms`).toHaveLength(1);
+  const title = `one request in ${oneIn}, every ${intervalMs} ms`;
+  expect(brokenLimitsOf(share, endMs), title).toHaveLength(1);
+  // The promise judges the whole outage too, from the first failed request to the last.
+  const judgedMs = lastPromiseOf(share)?.broken?.map(({ figure }) => figure?.lowerMs ?? 0) ?? [];
+  if (isPromised) expect(Math.max(...judgedMs), title).toBeGreaterThan(120_000 - 2 * oneIn * intervalMs);
 
   const refused = besideOtherWork(withSequel(limited, { forMs: 50_000, failure: () => 'refused' }));
   expect(brokenLimitsOf(refused, endMs), 'refusals beside other work').toHaveLength(1);
